@@ -225,16 +225,14 @@ func TestARunUnderAProfileIsRecoveredOnlyWithCredentialsForItsAccount(t *testing
 
 // installPlane starts a control plane that deploys to its own account, and under a role to the staging account. Its functions send their
 // requests through transport.
-func (o *organization) installPlane(transport http.RoundTripper) { o.installPlaneOf(0, transport) }
-
-func (o *organization) installPlaneOf(protocol int, transport http.RoundTripper) {
+func (o *organization) installPlane(transport http.RoundTripper) {
 	plane, err := fakeplane.New(o.cloud, fakeplane.Config(transport), o.TempDir())
 	if err != nil {
 		o.Fatal(err)
 	}
 	o.Cleanup(func() { _ = plane.Close() })
 	descriptor, _ := json.Marshal(controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Protocol: protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+		Version: controlplane.DescriptorVersion, Protocol: descriptor.Protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 		StateMachine: fakeplane.RunMachine, Table: fakeplane.Table, StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region,
 		UploadsBucket: fakeplane.UploadsBucket, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
 	})
@@ -360,7 +358,7 @@ func TestSynthAndListNeedNoCredentials(t *testing.T) {
 
 func TestACallerFindsAStackOnlyToReadIt(t *testing.T) {
 	o := newOrganization(t, "")
-	o.installPlaneOf(descriptor.Protocol, o.cloud)
+	o.installPlane(o.cloud)
 	deployTo := func(account, region string) {
 		o.run(exitDone, "deploy --yes --account "+account+" --region "+region+" --plane-region "+fakeaws.Region)
 	}

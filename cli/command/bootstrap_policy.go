@@ -33,7 +33,7 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", where, err)
 	}
-	policy, found := policyfile.Check(stored.Body, policyfile.Target{Release: in.release()})
+	policy, found := policyfile.Check(stored.Body, policyfile.Target{})
 	in.streams.Diagnostics(policyfile.PatternWarnings(policy, in.clock.Now()))
 
 	problems := errorsOf(found)
@@ -42,7 +42,8 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 	}
 	return append(problems, diag.Diagnostic{
 		Severity: diag.Error, Code: "invalid_admission_policy", Summary: "nothing was changed, because the control plane would refuse every deploy with this policy",
-		Next: "Get " + where + " with `slipway policy show`, correct it, store it with `slipway policy put FILE`, and repeat this command.",
+		Next: "Get " + where + " with `slipway policy show`, correct it, store it with `slipway policy put FILE`, and repeat this command. " +
+			"Before an upgrade, store it with the command line of the installed release.",
 	})
 }
 

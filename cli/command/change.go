@@ -246,7 +246,7 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	if reports := c.plane.Capabilities().Reports; reports != nil {
 		c.streams.Notice("To see the run in a browser, run `slipway console %s`.", runID)
-		if link := reports.Link(runID, c.command); link != "" {
+		if link := reports.Link(runID); link != "" {
 			c.streams.Notice("With access to Step Functions, you can also open %s", link)
 		}
 	}

@@ -130,9 +130,6 @@ func deployOnce(ctx context.Context, inv *invocation, f *deployFlags, args []str
 		return err
 	}
 	c.flags = f.change
-	if err := c.checkDriftFirst(ctx); err != nil {
-		return err
-	}
 	if w != nil {
 		defer w.logs.update(ctx, b, c.stacks, began)
 	}

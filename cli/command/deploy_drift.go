@@ -21,11 +21,10 @@ func checkOnDrift(word string, given bool) error {
 
 // showDriftOf prints what the plan of a run has found under --on-drift. The run may have ended before its check.
 func (c *change) showDriftOf(ctx context.Context, runID string) {
-	read := c.plane.Capabilities().DriftReport
-	if c.options.OnDrift == "" || read == nil {
+	if c.options.OnDrift == "" {
 		return
 	}
-	body, err := read(ctx, runID)
+	body, err := c.plane.Capabilities().DriftReport(ctx, runID)
 	var report tasks.DriftReport
 	if err == nil && body != nil {
 		if err = format.Unmarshal(body, &report); err == nil {

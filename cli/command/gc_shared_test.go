@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
@@ -230,7 +231,7 @@ func TestAControlPlaneRegistersItsBucketAndRefusesAnAssetThatIsARegistration(t *
 	}
 	t.Cleanup(func() { _ = plane.Close() })
 	descriptor, _ := json.Marshal(controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+		Version: controlplane.DescriptorVersion, Protocol: descriptor.Protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 		StateMachine: fakeplane.RunMachine, Table: fakeplane.Table, StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region,
 		UploadsBucket: fakeplane.UploadsBucket,
 	})

@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
-	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -111,27 +110,6 @@ func TestARevertReachesANestedStack(t *testing.T) {
 	})
 	k.expectRun("deploy --yes --on-drift fail --app @", exitFailed, "there is drift in 1")
 	k.expectRun("deploy --yes --on-drift revert --app @", exitDone, "reverts the drift of DelaySeconds")
-	k.expectRun("drift", exitDone, "1 in sync")
-}
-
-// withoutLiveValues stands for a control plane of release 0.6.0, whose plans lack --on-drift.
-type withoutLiveValues struct{ Plane }
-
-func (p withoutLiveValues) Capabilities() plane.Capabilities {
-	can := p.Plane.Capabilities()
-	can.DriftReport = nil
-	return can
-}
-
-func TestOnDriftWorksWithAnEarlierControlPlane(t *testing.T) {
-	k := newDeployedProject(t, templateOfIt("AWS::SQS::Queue", `"DelaySeconds":1`))
-	k.setByHand(`"DelaySeconds":7`)
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
-		p, err := openPlane(ctx, g)
-		return withoutLiveValues{p}, err
-	}
-	k.expectRun("deploy --yes --on-drift fail --app @", exitFailed, "there is drift in 1")
-	k.expectRun("deploy --yes --on-drift revert --app @", exitDone, "1 reverted")
 	k.expectRun("drift", exitDone, "1 in sync")
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -101,16 +102,18 @@ func TestPutKeepsWhatSomebodyElseHasStoredMeanwhile(t *testing.T) {
 	}
 }
 
-func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
+func TestPutFindsTheBucketAndTheProtocolInTheDescriptor(t *testing.T) {
 	written := make(chan string, 2)
 	audited := make(chan string, 2)
 	var policy atomic.Value
 	policy.Store(`{"version": 1}`)
+	var protocol atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		switch {
 		case strings.HasSuffix(r.Header.Get("X-Amz-Target"), "GetParameter"):
-			_, _ = fmt.Fprintf(w, `{"Parameter": {"Value": %q}}`, `{"version": 1, "release": "v0.2.0", "table": "t", "uploadsBucket": "u", "stateBucket": "planes-state",
+			_, _ = fmt.Fprintf(w, `{"Parameter": {"Value": %q}}`, `{"version": 1, "release": "test", "table": "t", "uploadsBucket": "u", "stateBucket": "planes-state",
+				"protocol": `+fmt.Sprint(protocol.Load())+`,
 				"region": "eu-west-1", "account": "111122223333", "stateMachineArn": "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run"}`)
 		case strings.Contains(string(body), "Action=GetUser"):
 			_, _ = io.WriteString(w, `<GetUserResponse><GetUserResult><User><UserId>AIDAANN</UserId></User></GetUserResult></GetUserResponse>`)
@@ -133,15 +136,23 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 		}
 	}))
 	defer server.Close()
-	for more, want := range map[string]int{``: exitDone, `, "approval": {"by": ["AIDALEAD"]}`: exitFailed} {
+	file := operator{T: t}.file("policy.json", `{"version": 1, "rules": [{"principals": ["arn:aws:iam::111122223333:user/ann"], "stacks": ["*"]}]}`)
+	for _, c := range []struct {
+		protocol int64
+		exit     int
+		says     string
+	}{
+		{descriptor.Protocol - 1, exitFailed, "upgrade it with `slipway bootstrap`"},
+		{descriptor.Protocol, exitDone, "It applies to new requests."},
+	} {
+		protocol.Store(c.protocol)
 		env, out, errs := environmentAt(t, server)
-		file := operator{T: t}.file("policy.json", `{"version": 1, "rules": [{"principals": ["arn:aws:iam::111122223333:user/ann"], "stacks": ["*"]`+more+`}]}`)
-		code := execute(t.Context(), env, []string{"policy", "put", file, "--yes"})
-		if code != want || want == exitFailed && !strings.Contains(errs.String(), "release v0.2.0") {
-			t.Fatalf("exit code %d:\n%s%s", code, out, errs)
+
+		if code := execute(t.Context(), env, []string{"policy", "put", file, "--yes"}); code != c.exit {
+			t.Fatalf("with protocol %d the exit code is %d:\n%s%s", c.protocol, code, out, errs)
 		}
-		if want == exitDone && !strings.Contains(errs.String(), "It applies to new requests.") {
-			t.Errorf("put does not say that the control plane enforces the policy:\n%s", errs)
+		if !strings.Contains(errs.String(), c.says) {
+			t.Errorf("with protocol %d the output lacks %q:\n%s", c.protocol, c.says, errs)
 		}
 	}
 	if len(written) != 1 || len(audited) != 1 {

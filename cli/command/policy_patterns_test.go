@@ -49,7 +49,7 @@ func TestPutComparesAFreezeWithTheDeployedStacksAndTheRules(t *testing.T) {
 	mistaken := o.file("policy.json", policyWithFreeze(`"stacks": ["slipway*"], "except": ["`+arn+`"]`))
 	o.run(exitDone, "policy put --yes "+mistaken, `"slipway*" in "stacks" matches no deployed stack`, `Did you mean "Slipway*"?`,
 		"has an exception for "+arn+", but no rule", "Only a control plane enforces it")
-	o.run(exitDone, "policy show", `"until": "2999-01-01T09:00:00+01:00"`)
+	o.run(exitDone, "policy show", `"until": "2999-01-01 09:00+0100"`)
 
 	corrected := o.file("policy.json", policyWithFreeze(`"stacks": ["Slipway*"]`))
 	if printed := o.run(exitDone, "policy put --yes --json "+corrected); strings.Contains(printed, `"warnings"`) {

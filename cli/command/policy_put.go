@@ -58,6 +58,9 @@ func runPolicyPut(ctx context.Context, inv *invocation, f *policyPutFlags, args 
 		return err
 	}
 	defer stored.close(&err)
+	if stored.outdated != nil {
+		return stored.outdated
+	}
 	return putPolicy(ctx, inv, stored, body, *f)
 }
 

@@ -41,6 +41,8 @@ type storedPolicy struct {
 	states *state.Store
 	// enforced is true if a control plane is known to use the bucket.
 	enforced bool
+	// outdated is the error for that control plane if its protocol is too low. It might not know all keys of a new policy.
+	outdated error
 	// principal is the aws:userid of the caller. It is "" with --local.
 	principal string
 	// close is backend.close with --local, and otherwise does nothing.
@@ -137,8 +139,8 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 	}
 	p.states = &state.Store{Objects: p.objects, Prefix: inv.global.StatePrefix, Account: account}
 	if d.StateBucket == bucket.Name {
-		p.target.Release = d.Release
 		p.enforced = true
+		p.outdated = d.CheckProtocol()
 	}
 	return p, nil
 }

@@ -56,11 +56,6 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	})
 	found := out.Report.Entries
 	entries := collections.Map(found, func(e tasks.NewEntry) moves.Entry { return moves.Entry{From: e.From, To: e.To} })
-	if found == nil { // An earlier control plane reports only the moves.
-		if entries, err = entriesFor(ctx, b, d, app, pairsOf(*out.Report, in.Moves)); err != nil {
-			return *out.Report, err
-		}
-	}
 	body, added, err := moves.Add(body, entries, moves.InApp(app))
 	if err != nil {
 		return *out.Report, err
@@ -103,7 +98,7 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 // maxServed limits the stacks that a message names.
 const maxServed = 10
 
-// describeServed says which stacks the new entries serve. stacks are those that the app has now. An earlier control plane reports none.
+// describeServed says which stacks the new entries serve. stacks are those that the app has now.
 func describeServed(stacks []string, anyName bool) string {
 	names := texts.FirstFew(collections.SortUnique(stacks), maxServed)
 	switch {
@@ -113,45 +108,4 @@ func describeServed(stacks []string, anyName bool) string {
 		return names + ", and in any other stack that has their targets"
 	}
 	return names
-}
-
-// pairsOf returns the moves of a report, and those of the named ones that this environment has already made.
-func pairsOf(report tasks.EditReport, named []tasks.Move) (pairs []tasks.Move) {
-	found := map[[2]string]bool{}
-	for _, e := range report.Edits {
-		m := tasks.Move{From: e.Stack + "." + e.LogicalID, To: e.To}
-		pairs = append(pairs, m)
-		found[[2]string{m.From, m.To}] = true
-	}
-	return append(pairs, slices.DeleteFunc(slices.Clone(named), func(m tasks.Move) bool { return found[[2]string{m.From, m.To}] })...)
-}
-
-// entriesFor returns the entries that describe moves in every environment.
-func entriesFor(ctx context.Context, b *backend, d desired, app []moves.Stack, pairs []tasks.Move) (entries []moves.Entry, _ error) {
-	if len(pairs) == 0 {
-		return nil, nil
-	}
-	paths := map[string]string{}
-	for _, r := range b.addresses.ReadResources(ctx, d.stacks, []string{pairs[0].From}).List {
-		paths[r.Stack.Name+"."+r.LogicalID] = r.Path
-	}
-	var own []runlog.StackRef
-	for _, s := range app {
-		own = append(own, s.StackRef)
-	}
-	members, err := groupMembers(ctx, b, own, func(ref runlog.StackRef) bool { return slices.Contains(own, ref) })
-	if err != nil {
-		return nil, err
-	}
-	writer := moves.NewWriter(app, members)
-	for _, m := range pairs {
-		from := moves.Named(m.From)
-		from.Path = paths[m.From]
-		more, err := writer.Entries(from, moves.Named(m.To))
-		if err != nil {
-			return nil, err
-		}
-		entries = append(entries, more...)
-	}
-	return entries, nil
 }

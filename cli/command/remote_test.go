@@ -48,8 +48,8 @@ func (f reportingFake) Outputs(_ context.Context, runID string) (map[string]any,
 	return f.outputs[runID], nil
 }
 
-func (f reportingFake) Link(runID string, command runlog.Command) string {
-	return "https://console.example/" + string(command) + "/" + runID
+func (f reportingFake) Link(runID string) string {
+	return "https://console.example/" + runID
 }
 
 func TestOutputsComeFromAControlPlanesReports(t *testing.T) {

@@ -107,7 +107,7 @@ func TestADetachedDeployNamesTheConsoleAndAPendingApproval(t *testing.T) {
 			args := []string{"deploy", "--app", planeAssembly(t), "--parameters", "StateBucketName=b", "--yes", "--detach", "--plane", "blue"}
 			code, output := executeOn(t, p, append(args, c.flags...)...)
 			output = strings.Join(strings.Fields(output), " ")
-			for _, want := range []string{c.want, "`slipway console d1 --plane=blue`", "https://console.example/deploy/d1"} {
+			for _, want := range []string{c.want, "`slipway console d1 --plane=blue`", "https://console.example/d1"} {
 				if code != exitDone || !strings.Contains(output, want) || strings.Contains(output, c.without) {
 					t.Errorf("the exit code is %d, want %q and not %q in: %s", code, want, c.without, output)
 				}

@@ -21,7 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
-	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 )
 
@@ -45,22 +44,25 @@ const (
 // inEachIncident runs a test with --direct and through a control plane. The stack Shop has the given resources, and AWS is stalled.
 func inEachIncident(t *testing.T, resources string, test func(hangingShop)) {
 	for name, mode := range map[string]string{"direct": directMode, "control plane": ""} {
-		t.Run(name, func(t *testing.T) {
-			t.Chdir(t.TempDir())
-			t.Setenv("HOME", t.TempDir())
-			t.Setenv("XDG_CACHE_HOME", "")
-			testfiles.Write(t, "app", "manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Shop"}))
-			testfiles.Write(t, "app", "Shop.json", `{"Resources": {`+resources+`}}`)
-
-			synctest.Test(t, func(t *testing.T) {
-				in := hangingShop{T: t, mode: mode, cloud: fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket)}
-				in.perimeter = &perimeter{next: in.cloud}
-				in.install()
-				in.stall(true)
-				test(in)
-			})
-		})
+		t.Run(name, func(t *testing.T) { inIncident(t, mode, resources, test) })
 	}
+}
+
+// inIncident is inEachIncident for the mode with the given flags.
+func inIncident(t *testing.T, mode, resources string, test func(hangingShop)) {
+	t.Chdir(t.TempDir())
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("XDG_CACHE_HOME", "")
+	testfiles.Write(t, "app", "manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Shop"}))
+	testfiles.Write(t, "app", "Shop.json", `{"Resources": {`+resources+`}}`)
+
+	synctest.Test(t, func(t *testing.T) {
+		in := hangingShop{T: t, mode: mode, cloud: fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket)}
+		in.perimeter = &perimeter{next: in.cloud}
+		in.install()
+		in.stall(true)
+		test(in)
+	})
 }
 
 func (in hangingShop) check(err error) {
@@ -115,7 +117,7 @@ func (r *running) Write(p []byte) (int, error) {
 func (in hangingShop) open(ctx context.Context, g globalFlags) (Plane, error) {
 	cfg := fakeplane.Config(in.perimeter)
 	if !g.Direct {
-		return remote.Open(ctx, cfg, g.Plane)
+		return findPlane(ctx, cfg, g)
 	}
 
 	return direct.Open(ctx, direct.Options{Config: cfg, Bucket: statebucket.Choice{Bucket: g.StateBucket}, Dir: processDir()})

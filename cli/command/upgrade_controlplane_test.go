@@ -4,6 +4,7 @@ package command
 
 import (
 	"encoding/json"
+	"errors"
 	"log/slog"
 	"os"
 	"path"
@@ -26,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	stores "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -120,8 +122,18 @@ func (u *upgrade) openRunsFinish() {
 	if len(open) != want {
 		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)
 	}
+	unadmitted := slices.IndexFunc(open, func(h runlog.Header) bool {
+		_, err := u.plane.Engine.Request(u.Context(), h.Root)
+		return errors.Is(err, objectstore.ErrNotFound)
+	})
+
 	u.check(u.plane.Resume(u.Context()))
-	for _, h := range open {
+	for i, h := range open {
+		if i == unadmitted && !u.since("0.9.0") {
+			u.refused("runs watch "+h.RunID, "the command line is too old")
+			u.run("deploy bulky --yes") // Its caller repeats it with the new one.
+			continue
+		}
 		rollsBack := func(r runlog.Header) bool {
 			return r.Stack.Name == "reverting" && (r.RunID == h.RunID || r.Root == h.RunID)
 		}

@@ -3,6 +3,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
@@ -52,8 +55,7 @@ type upgrade struct {
 	sandbox *sandbox.Sandbox
 	// plane is the fake control plane. It is nil with --local and --direct.
 	plane *fakeplane.Plane
-	// who optionally sets the caller identity for requests to the control plane. Setting it also makes the client assume that the control
-	// plane speaks the current protocol version.
+	// who optionally sets the caller identity for requests to the control plane.
 	who string
 	// background tracks the goroutines that simulate detached slipway processes.
 	background sync.WaitGroup
@@ -160,11 +162,13 @@ func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
 		}
 		return direct.Open(ctx, direct.Options{Config: fakeplane.Config(u.cloud), Bucket: bucket, Dir: processDir(), Role: g.RoleARN, Carrier: u.runDetached})
 	default:
-		p, err := remote.Open(ctx, fakeplane.Config(u.cloud), g.Plane)
-		if err == nil && u.who != "" {
-			p.Who, p.Protocol = u.who, descriptor.Protocol
+		// The control plane has the current code. Its descriptor is still the old release's, whose protocol remote.Open would refuse.
+		cfg := fakeplane.Config(u.cloud)
+		d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
+		if err != nil {
+			return nil, err
 		}
-		return p, err
+		return remote.Connect(cfg, d, cmp.Or(u.who, fakeaws.UserID)), nil
 	}
 }
 

@@ -96,7 +96,11 @@ func (m *movesWalk) commit() {
 	writer := moves.NewWriter(app, nil)
 	var entries []moves.Entry
 	for _, pair := range renames(m.app(previous), app) {
-		more, err := writer.Entries(pair[0], pair[1])
+		if !moves.MovesByEntry(pair[1]) {
+			continue
+		}
+		stackPath, _, _ := pair[0].SplitPath()
+		more, err := writer.Spell(moves.Pair{From: pair[0], To: pair[1]}.Closest(), stackPath)
 		m.must(err)
 		entries = append(entries, more...)
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
@@ -116,7 +115,7 @@ func teamsRoleID(name string) string {
 
 func (p *teamPlane) as(role string) *remote.Plane {
 	return &remote.Plane{
-		Account: teamsControlAccount, Region: localRegion, Who: teamsRoleID(role) + ":ann", Protocol: descriptor.Protocol,
+		Account: teamsControlAccount, Region: localRegion, Who: teamsRoleID(role) + ":ann",
 		Clock: clock.Real{}, Runs: p.Log(), Start: p, Reports: p.uploads,
 		Uploads: &upload.Client{API: p.uploads, Bucket: "uploads", Owner: teamsControlAccount, TempDir: p.w.dir},
 		Sealer:  &secret.KeyFile{Path: filepath.Join(p.w.dir, "local", "vault.key")},
@@ -130,6 +129,9 @@ func (p *teamPlane) StartExecution(ctx context.Context, name string, input []byt
 	}
 	return p.WaitExecution(ctx, name)
 }
+
+// Running implements remote.Starter. No execution outlives its start.
+func (*teamPlane) Running(context.Context, string, []byte) (bool, error) { return false, nil }
 
 // Sleep takes no time. Instead, an approver approves the runs that wait.
 func (p *teamPlane) Sleep(context.Context, time.Duration) error {

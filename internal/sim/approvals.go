@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -65,7 +64,6 @@ func (w *world) review(runID string) {
 		id, _ := w.newRunID()
 		sub := admission.NewSubmission(id, tasks.Approve)
 		sub.Run = runID
-		sub.Protocol = descriptor.Protocol
 		sub.Decision = &approval.Decision{Verdict: verdict}
 		// fromInbox is true if the run was started by an upload to an inbox (an S3 prefix that triggers deploys), and not by a user.
 		_, fromInbox := w.inbox.announced[deploymentOf(runID)]

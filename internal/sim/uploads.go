@@ -5,7 +5,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -50,7 +49,6 @@ func (w *world) submissionOf(caller, id string, o order) admission.Submission {
 	sub.Of = o.of
 	sub.Options = o.options
 	sub.PlanRun = o.planRun
-	sub.Protocol = descriptor.Protocol
 	for _, s := range o.stacks {
 		sub.Stacks = append(sub.Stacks, admission.Stack{
 			ID: s.env.artifactID(s.name), Name: s.name, Account: s.env.account, Region: s.env.region, DependsOn: s.dependenciesAmong(o.stacks),

@@ -91,7 +91,7 @@ func (a *Accounts) Secrets() secret.Source {
 }
 
 // AssetBuckets returns the storage for file assets in the buckets of the stacks' accounts.
-func (a *Accounts) AssetBuckets() asset.Bucket { return NewAssetStorage(a, false) }
+func (a *Accounts) AssetBuckets() *AssetStorage { return NewAssetStorage(a, false) }
 
 // cloudControl returns the cached Cloud Control API client for an account and region.
 func (a *Accounts) cloudControl(account, region string) cloudcontrol.API {

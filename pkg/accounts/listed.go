@@ -8,11 +8,12 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
 )
 
 // ListedAssets is like Accounts.AssetBuckets, but looks for an object by listing its key. That needs only s3:ListBucket, so the planner can
 // find assets without the permission to read them.
-func ListedAssets(a *Accounts) asset.Bucket { return listedAssets{NewAssetStorage(a, false)} }
+func ListedAssets(a *Accounts) assettrust.Files { return listedAssets{NewAssetStorage(a, false)} }
 
 type listedAssets struct{ *AssetStorage }
 

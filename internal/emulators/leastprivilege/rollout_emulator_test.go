@@ -16,7 +16,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
@@ -50,6 +49,10 @@ func (x mirroredExecutions) StartExecution(ctx context.Context, name string, inp
 	return x.inProcess.Start(ctx, name, input)
 }
 
+func (x mirroredExecutions) Running(ctx context.Context, name string, input []byte) (bool, error) {
+	return x.callers.Running(ctx, name, input)
+}
+
 func (x mirroredExecutions) Start(ctx context.Context, name string, input []byte) error {
 	_ = x.stepFunctions.Start(ctx, name, input)
 	return x.inProcess.Start(ctx, name, input)
@@ -72,7 +75,6 @@ func (w *world) rollout() {
 	w.rollouts = rollouthost.New(controlplane.Stores(cfg, w.env, nil), cfg, w.env)
 	both := mirroredExecutions{stepFunctions: w.rollouts.Engine.Executions, inProcess: durable.InProcess{Executor: w.executor, Machine: rolloutMachine}, callers: p.StartRollout}
 	w.rollouts.Engine.Executions, w.rollouts.Engine.Program, p.StartRollout = both, isolated.Here, both
-	p.Protocol = descriptor.Protocol
 	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[
 		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","approve"],"functions":["*"],"roles":["`+role+`"]}]}`))
 

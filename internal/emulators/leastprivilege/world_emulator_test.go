@@ -295,6 +295,9 @@ func (s startedByCaller) StartExecution(ctx context.Context, name string, input 
 	return s.w.runExecution(ctx, name, input)
 }
 
+// Running reports that no execution outlives its start.
+func (startedByCaller) Running(context.Context, string, []byte) (bool, error) { return false, nil }
+
 // runExecution starts an execution and waits until it has ended.
 func (w *world) runExecution(ctx context.Context, name string, input []byte) error {
 	_, err := w.executor.Start(ctx, runMachine, name, input)

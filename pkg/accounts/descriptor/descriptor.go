@@ -72,56 +72,9 @@ type Descriptor struct {
 	ConcurrencyLimit   int `json:"concurrencyLimit,omitempty,string"`
 }
 
-// Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
-// Version 1 added git commits, approvals and queries. The following constants describe the later versions.
-const Protocol = Unreviewed
-
-// Unreviewed is the first protocol version in which a run refuses a risk that its plan has not shown, unless the request says that nobody
-// has reviewed that plan.
-const Unreviewed = 8
-
-// ConstructMoves is the first protocol version in which an entry of the file of moves may name a construct or a stack, or have a *. A
-// refactor also takes such entries, and reports those that the file lacks.
-const ConstructMoves = 7
-
-// SourceURL is the first protocol version in which a request or a rollout has the address of its pull request or job.
-const SourceURL = 7
-
-// LiveValues is the first protocol version in which a plan reads live values, and has the options onDrift and skipLiveReads.
-const LiveValues = 7
-
-// KeptAssets is the first protocol version in which a stack can keep the asset storage of cdk bootstrap. It has the options keepAssets and
-// moveAssets.
-const KeptAssets = 7
-
-// SmallStacks is the first protocol version that has the option moreSmallStacks.
-const SmallStacks = 7
-
-// Watch is the first protocol version in which a request says that it comes from `slipway watch`.
-const Watch = 7
-
-// WholeHistory is the first protocol version in which a control plane shows the runs of --direct, and says whether a list of stacks is
-// complete.
-const WholeHistory = 7
-
-// NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks. It also has
-// more options for the steps of a flow, which option.Table lists, and the named and ignored stacks of a refactor. Its deploys apply
-// the app's file of moves.
-const NamedExecutions = 6
-
-// OmittedAssets is the first protocol version in which a plan reports the assets that are published, a deploy may omit those, and a file
-// asset may have an archive of its own.
-const OmittedAssets = 5
-
-// Detach is the first protocol version in which a request says that its command won't follow the run.
-const Detach = 4
-
-// Groups is the first version of the control plane's request format that supports three features: named sets of stacks (groups), groups
-// that expire (previews), and a digest of the CDK context.
-const Groups = 3
-
-// RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.
-const RolloutSettings = 2
+// Protocol is the version of what this release's command line and control plane exchange. The control plane has it in Descriptor.Protocol,
+// and the command line sends it in each submission. A release that adds a field, a query or a key of the admission policy raises it.
+const Protocol = 9
 
 // CheckProtocol returns the error control_plane_outdated if the control plane's protocol is lower than this program's.
 func (d Descriptor) CheckProtocol() error {

@@ -3,7 +3,11 @@ package image
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
 )
@@ -28,6 +32,19 @@ func blobKey(at Place, hex string) string { return at.Repository + "/blobs/sha25
 func (f Folder) Has(ctx context.Context, at Place) (bool, error) {
 	files, registry := f.files(at)
 	return files.Exists(ctx, registry, tagKey(at))
+}
+
+// Digest returns the digest of the manifest that has the destination's tag, or "" if none has it.
+func (f Folder) Digest(_ context.Context, at Place) (string, error) {
+	_, registry := f.files(at)
+	manifest, err := os.ReadFile(filepath.Join(f.Dir, registry, tagKey(at)))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	return Digest(manifest), nil
 }
 
 // Push implements Registry.

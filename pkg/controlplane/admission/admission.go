@@ -148,6 +148,10 @@ func (a *uploadAdmission) read(ctx context.Context) (Submission, error) {
 			fmt.Sprintf("its version is %d, and this control plane reads version %d", s.Version, submissionVersion), "Use the release of Slipway that the control plane has.")
 	case s.RunID != a.runID || s.Command != a.command:
 		return s, rejection("invalid_submission", "the submission is for another run", "", "")
+	case s.Protocol < oldestProtocol && s.Command != runlog.CommandCancel:
+		return s, rejection("command_line_outdated", "the command line is too old for this control plane",
+			fmt.Sprintf("it has sent protocol %d, and the control plane needs at least protocol %d", s.Protocol, oldestProtocol),
+			"Install Slipway "+oldestRelease+" or later, at best the release of the control plane, and run the command again.")
 	}
 	return s, nil
 }

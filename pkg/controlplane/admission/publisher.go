@@ -19,9 +19,9 @@ import (
 // assets that are already published. It records who has sent each asset, and judges whose assets a stack may use.
 type Publisher struct {
 	Desk   *Desk
-	Bucket asset.Bucket
+	Bucket assettrust.Files
 	// Registry receives the container images. If it is nil, image assets are rejected.
-	Registry image.Registry
+	Registry Registry
 	// TempDir is the directory in which assets are packaged. "" means the system's default.
 	TempDir string
 }
@@ -54,13 +54,9 @@ func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assemb
 		defer i.Close()
 		return image.Digest(i.Manifest), nil
 	})
-	recorded := &Publisher{Bucket: recording, TempDir: p.TempDir}
-	if p.Registry != nil {
-		recorded.Registry = recording
-	}
-	to := recorded.from(from, sent)
+	to := p.publishingTo(recording, recording, from, sent)
 	if admitted.Omitted {
-		to = p.from(noSource{}, noSource{})
+		to = p.withoutSources()
 	}
 	out, err := to.Publish(ctx, a, env)
 	if errors.Is(err, errNoSource) {
@@ -72,17 +68,22 @@ func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assemb
 
 // Published reports whether every destination of an asset has it. It writes nothing.
 func (p *Publisher) Published(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error) {
-	_, err := p.from(noSource{}, noSource{}).Publish(ctx, a, env)
+	_, err := p.withoutSources().Publish(ctx, a, env)
 	if _, noStorage := errors.AsType[*asset.MissingTargetError](err); noStorage || errors.Is(err, errNoSource) {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-func (p *Publisher) from(files asset.Source, images image.Source) *asset.Publisher {
-	to := &asset.Publisher{Bucket: p.Bucket, Source: files, TempDir: p.TempDir}
+// withoutSources returns a publisher that fails with errNoSource where a destination lacks an asset.
+func (p *Publisher) withoutSources() *asset.Publisher {
+	return p.publishingTo(p.Bucket, p.Registry, noSource{}, noSource{})
+}
+
+func (p *Publisher) publishingTo(bucket asset.Bucket, registry image.Registry, files asset.Source, images image.Source) *asset.Publisher {
+	to := &asset.Publisher{Bucket: bucket, Source: files, TempDir: p.TempDir}
 	if p.Registry != nil {
-		to.Images = &image.Publisher{Registry: p.Registry, Source: images}
+		to.Images = &image.Publisher{Registry: registry, Source: images}
 	}
 	return to
 }

@@ -54,48 +54,19 @@ func describeLocation(at asset.Location) string {
 	return "s3://" + at.Bucket + "/" + at.Key
 }
 
-// digestReader is a registry that can tell which image a tag has.
-type digestReader interface {
+// Registry is an image registry that can tell which image a tag has.
+type Registry interface {
+	image.Registry
+	// Digest returns the digest of the manifest that has the destination's tag, or "" if none has it.
 	Digest(ctx context.Context, at image.Place) (string, error)
-}
-
-var _ digestReader = image.Remote{}
-
-// noDigests is assettrust.Stored.Unknown for a storage that can't tell what it has. The released interfaces asset.Bucket and
-// image.Registry can't gain the methods for that. Every entry of a record may then be the stored one.
-const noDigests = "the storage keeps no digests"
-
-func (p *Publisher) files() assettrust.Files {
-	if files, ok := p.Bucket.(assettrust.Files); ok {
-		return files
-	}
-	return plainFiles{p.Bucket}
-}
-
-// plainFiles adapts a bucket that keeps no digests.
-type plainFiles struct{ asset.Bucket }
-
-// Inspect implements assettrust.Files.
-func (f plainFiles) Inspect(ctx context.Context, bucket, key string) (assettrust.Stored, error) {
-	exists, err := f.Exists(ctx, bucket, key)
-	return assettrust.Stored{Exists: exists, Unknown: noDigests}, err
-}
-
-// PutOnce implements assettrust.Files, as far as that is possible without a conditional write.
-func (f plainFiles) PutOnce(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64, _ string, _ assettrust.Stored) error {
-	return f.Put(ctx, bucket, key, body, size)
 }
 
 func (p *Publisher) inspectImage(ctx context.Context, at image.Place) (assettrust.Stored, error) {
 	if p.Registry == nil {
 		return assettrust.Stored{}, nil
 	}
-	if registry, ok := p.Registry.(digestReader); ok {
-		digest, err := registry.Digest(ctx, at)
-		return assettrust.Stored{Exists: digest != "", Digest: digest}, err
-	}
-	exists, err := p.Registry.Has(ctx, at)
-	return assettrust.Stored{Exists: exists, Unknown: noDigests}, err
+	digest, err := p.Registry.Digest(ctx, at)
+	return assettrust.Stored{Exists: digest != "", Digest: digest}, err
 }
 
 func (d *Desk) records() assettrust.Records {
@@ -123,7 +94,7 @@ func (r recorder) Exists(ctx context.Context, bucket, key string) (bool, error) 
 	if err := checkDestination(asset.Location{Bucket: bucket, Key: key}); err != nil {
 		return false, err
 	}
-	stored, err := r.publisher.files().Inspect(ctx, bucket, key)
+	stored, err := r.publisher.Bucket.Inspect(ctx, bucket, key)
 	if err != nil || !stored.Exists {
 		return false, err
 	}
@@ -152,7 +123,7 @@ func (r recorder) Put(ctx context.Context, bucket, key string, body io.ReadSeeke
 	if err := r.publisher.Desk.records().Announce(ctx, at, assettrust.Entry{Publisher: r.caller, Digest: digest, Source: source}); err != nil {
 		return err
 	}
-	return r.publisher.files().PutOnce(ctx, bucket, key, body, size, digest, r.seen[at])
+	return r.publisher.Bucket.PutOnce(ctx, bucket, key, body, size, digest, r.seen[at])
 }
 
 // Has implements image.Registry.

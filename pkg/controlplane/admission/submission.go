@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -18,6 +19,13 @@ import (
 
 // submissionVersion is the format version of the Submission and Options documents that this release writes and reads.
 const submissionVersion = 1
+
+// oldestProtocol is the lowest protocol of a submission that the control plane accepts, and oldestRelease is the first release that sends
+// it. Raise both whenever an older command line would need a branch here.
+const (
+	oldestProtocol = 8
+	oldestRelease  = "0.9.0"
+)
 
 // maxSubmission is the largest submission that is read, in bytes.
 const maxSubmission = 8 << 20
@@ -65,8 +73,7 @@ type Submission struct {
 	Caller string `json:"caller,omitempty"`
 	// Region is the target region for environment-agnostic stacks. "" means the control plane's region.
 	Region string `json:"region,omitempty"`
-	// Account is the target account for stacks that don't specify one. "" means the control plane's account. The field is sent only when
-	// needed, because a control plane of release 0.2.0 rejects it.
+	// Account is the target account for stacks that don't specify one. "" means the control plane's account.
 	Account string `json:"account,omitempty"`
 	// Role selects one of the execution roles that the policy allows.
 	Role string `json:"role,omitempty"`
@@ -78,22 +85,21 @@ type Submission struct {
 	// Run is the run to cancel or to review.
 	Run string `json:"run,omitempty"`
 
-	// Protocol is the protocol version that both the caller and the control plane support (see descriptor.Protocol). A caller sends the
-	// fields below only if it is at least 1, because a control plane of release 0.2.0 rejects keys that it does not know.
+	// Protocol is the descriptor.Protocol of the caller's command line. A cancellation has none.
 	Protocol int `json:"protocol,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
-	// SourceURL is the address of the caller's pull request or job, for the audit trail. It needs descriptor.SourceURL.
+	// SourceURL is the address of the caller's pull request or job, for the audit trail.
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// ShowPlan asks the deploy to return the plan that it computes. It has no effect if the deploy applies an earlier plan (PlanRun).
 	ShowPlan bool `json:"showPlan,omitempty"`
-	// Unreviewed is that of run.Submission. It has no effect on an approval that the admission policy demands. It needs descriptor.Unreviewed.
+	// Unreviewed is that of run.Submission. It has no effect on an approval that the admission policy demands.
 	Unreviewed bool `json:"unreviewed,omitempty"`
-	// Detach is true if the caller won't follow the run, so that its failure has to be announced. It needs descriptor.Detach.
+	// Detach is true if the caller won't follow the run, so that its failure has to be announced.
 	Detach bool `json:"detach,omitempty"`
-	// Watch is true for a run of `slipway watch`, whose failure is not announced. It needs descriptor.Watch.
+	// Watch is true for a run of `slipway watch`, whose failure is not announced.
 	Watch bool `json:"watch,omitempty"`
-	// FindAssets asks the plan of a deploy to report the assets that need no upload. It needs descriptor.OmittedAssets.
+	// FindAssets asks the plan of a deploy to report the assets that need no upload.
 	FindAssets bool `json:"findAssets,omitempty"`
 	// Decision is the reviewer's approval or rejection, if Command is tasks.Approve.
 	Decision *approval.Decision `json:"decision,omitempty"`
@@ -115,9 +121,14 @@ type Stack struct {
 	TerminationProtection bool     `json:"terminationProtection,omitempty"`
 }
 
-// NewSubmission returns a submission with the current format version.
+// NewSubmission returns a submission with the current format version and protocol. A cancellation has no protocol, because the control
+// plane of every release has to accept it, and the earliest ones reject that key.
 func NewSubmission(runID string, command runlog.Command) Submission {
-	return Submission{Version: submissionVersion, RunID: runID, Command: command}
+	s := Submission{Version: submissionVersion, RunID: runID, Command: command}
+	if command != runlog.CommandCancel {
+		s.Protocol = descriptor.Protocol
+	}
+	return s
 }
 
 // Encode returns the submission as JSON.
@@ -151,7 +162,7 @@ type Options struct {
 	Commit string `json:"commit,omitempty"`
 }
 
-// decodeStrict decodes one JSON document. It rejects unknown fields, so that an older control plane does not silently ignore a new option.
+// decodeStrict decodes one JSON document. It rejects unknown fields, so that the control plane never silently ignores an option.
 func decodeStrict(b []byte, into any) error { return input.DecodeKnown(b, into) }
 
 // toStandardJSON converts a JSON file that a person wrote, which may contain comments, to standard JSON. It rejects a file that is too

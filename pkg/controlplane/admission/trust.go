@@ -141,7 +141,7 @@ func (t *trial) judge(ctx context.Context, c assettrust.Case, use request.AssetU
 	}
 	d := destination{trial: t, Case: c, use: use, place: assettrust.File(use.At.Bucket, use.At.Key)}
 	d.inspect = func() (assettrust.Stored, error) {
-		return t.publisher.files().Inspect(there, use.At.Bucket, use.At.Key)
+		return t.publisher.Bucket.Inspect(there, use.At.Bucket, use.At.Key)
 	}
 	if use.At.Bucket == "" {
 		at := image.Place{Account: env.Account, Region: use.At.Region, Repository: use.At.Repository, Tag: use.At.Tag}

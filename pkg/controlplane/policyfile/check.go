@@ -18,11 +18,11 @@ import (
 
 // Target is the control plane that a policy is for. A field that is not known is empty.
 type Target struct {
-	Account, Release string
+	Account string
 	// Strict makes Check report two mistakes as errors: a duplicate JSON key, and a freeze or a rule with an approval that can match
 	// nothing. This is optional because a control plane still accepts both in a policy that it has already stored.
 	Strict bool
-	// Unstored is true for a file that `slipway policy put` has not stored yet. It may have ARNs and forms of times that Resolve replaces.
+	// Unstored is true for a file that `slipway policy put` has not stored yet. It may have ARNs that Resolve replaces.
 	Unstored bool
 	// Now is the time at which Check warns of the freezes that have ended. If it is zero, none has.
 	Now time.Time
@@ -41,7 +41,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 		ifStrict = diag.Error
 	}
 
-	found := slices.Concat(unknownTo(t, p, body), patternProblems(p, t.Now, ifStrict))
+	found := patternProblems(p, t.Now, ifStrict)
 	if err := input.DuplicateField(body); err != nil {
 		d := warning("duplicate_key", "the admission policy has a duplicate key", err.Error()+", so the first value may be lost",
 			"Merge the two values into one.")

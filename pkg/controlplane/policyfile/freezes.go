@@ -7,22 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/tailscale/hujson"
-
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
-
-// hasFreezes reports whether a policy file has the key "freezes". An earlier release rejects the key even if its list is empty or null.
-func hasFreezes(body []byte) bool {
-	root, err := input.Parse(body)
-	return err == nil && len(find(&root, "freezes")) > 0
-}
 
 func freezeName(i int) string { return fmt.Sprintf("freeze %d", i+1) }
 
@@ -36,28 +27,6 @@ func canFreeze(f freeze.Freeze) bool {
 	return !slices.ContainsFunc(listsOfFreeze(f, ""), func(l patternList) bool {
 		return len(l.patterns) > 0 && !slices.ContainsFunc(l.patterns, l.canMatch)
 	})
-}
-
-// standardTime returns a freeze's time in RFC 3339, which is the only form that release 0.10.0 reads. It returns other text unchanged.
-func standardTime(text string) string {
-	if _, err := time.Parse(time.RFC3339, text); err == nil {
-		return text
-	}
-
-	parsed, err := freeze.ParseTime(text)
-	if err != nil {
-		return text
-	}
-	return parsed.Format(time.RFC3339Nano)
-}
-
-// standardizeTimes rewrites the times of a policy's freezes with standardTime.
-func standardizeTimes(root *hujson.Value) {
-	for _, v := range slices.Concat(find(root, "freezes", "*", "from"), find(root, "freezes", "*", "until")) {
-		if written, _ := v.Value.(hujson.Literal); written.Kind() == '"' {
-			v.Value = hujson.String(standardTime(written.String()))
-		}
-	}
 }
 
 // freezeWarnings warns if freeze i has ended, or if one of its exceptions lets nobody change a frozen stack.

@@ -1,7 +1,6 @@
 package policyfile
 
 import (
-	"strings"
 	"testing"
 )
 
@@ -33,28 +32,18 @@ func TestAnExceptionNeedsARuleForTheFrozenStacks(t *testing.T) {
 	}
 }
 
-func TestTimesAreStoredInTheFormOfEarlierReleases(t *testing.T) {
-	file := func(from, until string) string {
-		return `{"version": 1, "freezes": [{"reason": "2027-02-01 09:00Z", /* Monday */ "from": "` + from + `", "until": "` + until + `"}]}`
-	}
-	written := file("2027-02-01 09:00+0100", "2027-02-04T09:00:00.000+00:00")
-	want := file("2027-02-01T09:00:00+01:00", "2027-02-04T09:00:00.000+00:00")
+func TestTimesAreStoredAsTheyAreWritten(t *testing.T) {
+	const written = `{"version": 1, "freezes": [{"reason": "sale", "from": "2027-02-01 09:00+0100", "until": "2027-02-04T09:00:00.000+00:00"}]}`
 
 	stored, err := directory().Resolve(t.Context(), []byte(written))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(stored) != want {
-		t.Errorf("got %s, want %s", stored, want)
-	}
 
-	if _, found := Check(stored, Target{Release: "0.10.0"}); len(found) > 0 {
+	if string(stored) != written {
+		t.Errorf("got %s, want %s", stored, written)
+	}
+	if _, found := Check(stored, Target{}); len(found) > 0 {
 		t.Errorf("the stored policy has problems: %v", found)
-	}
-	if _, found := Check([]byte(written), Target{Release: "0.10.0", Unstored: true}); len(found) > 0 {
-		t.Errorf("the file has problems: %v", found)
-	}
-	if _, found := Check([]byte(written), Target{Release: "0.10.0"}); !strings.HasPrefix(codesOf(found), "!control_plane_outdated") {
-		t.Errorf("a copy of the file in the bucket has only these problems: %v", found)
 	}
 }

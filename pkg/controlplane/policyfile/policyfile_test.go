@@ -45,23 +45,13 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 		{name: "trusted session names", rules: `{"stacks": ["*"], "approval": {"by": ["AROALEAD:ann"], "trustSessionNames": true}}`},
 		{name: "an unknown field", rules: `{"stack": ["*"]}`, says: "can't be used", fails: true},
 		{name: "a broken plan policy", rules: `], "plans": [{"name": "keep", "cel": "changes.all("}`, says: "keep", fails: true},
-		{name: "a new field for an old release", rules: prod, target: Target{Release: "v0.2.0"}, says: `does not know "approval"`, fails: true},
-		{name: "a new level for an old release", rules: stateful, target: Target{Release: "0.4.0-dev+9c4ed2a"}, says: `does not know "stateful"`, fails: true},
-		{name: "a new level for its release", rules: stateful, target: Target{Release: "0.5.0-dev+4053c8e"}},
-		{
-			name: "accepted publishers for an old release", rules: with(prod, `"acceptAssetsFrom": ["inbox/web"]`), target: Target{Release: "0.5.0-dev+4053c8e"},
-			says: `does not know "acceptAssetsFrom"`, fails: true,
-		},
+		{name: "an approval of stateful changes", rules: stateful},
 		{name: "an inbox as an accepted publisher", rules: with(prod, `"acceptAssetsFrom": ["inbox/web"]`)},
 		{name: "a role without a session as an accepted publisher", rules: with(prod, `"acceptAssetsFrom": ["AROAPAY"]`), says: "without a session"},
-		{
-			name: "all commands for an old release", rules: with(prod, `"commands": ["*"]`), target: Target{Release: "0.7.0-dev+91ba6c8"},
-			says: `does not know "*" in "commands"`, fails: true,
-		},
-		{name: "all commands for their release", rules: with(prod, `"commands": ["*"]`), target: Target{Release: "0.8.0-dev"}},
+		{name: "all commands", rules: with(prod, `"commands": ["*"]`)},
 		{name: "all commands before an approval", rules: `{"principals": ["*"], "stacks": ["*"], "commands": ["*"]},` + prod, says: "shadows"},
 		{name: "an approval for all commands", rules: first + "," + with(prod, `"commands": ["*"]`), says: "shadows"},
-		{name: "old fields for an old release", rules: first, target: Target{Release: "v0.2.0"}},
+		{name: "the first policy alone", rules: first},
 	} {
 		_, found := Check([]byte(`{"version": 1, "rules": [`+c.rules+`]}`), c.target)
 		if c.says == "" && len(found) == 0 {
@@ -83,15 +73,14 @@ func TestCheckFindsMistakesInFreezes(t *testing.T) {
 		freezes, want string
 		target        Target
 	}{
-		"it covers a rule":                 {freezes: sale(`, "stacks": ["*-prod"], "accounts": ["444455556666"], "except": ["inbox/web", "AROAOPS:*"]`)},
-		"it has ended":                     {freezes: sale(""), target: Target{Now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, want: "freeze_ended"},
-		"it has a malformed account":       {freezes: sale(`, "accounts": ["prod"]`), want: "list_never_matches"},
-		"an exception has no session":      {freezes: sale(`, "except": ["AROAOPS"]`), want: "principal_never_matches"},
-		"it has an unknown field":          {freezes: sale(`, "stack": ["web"]`), want: "error invalid_admission_policy"},
-		"it has no end":                    {freezes: `[{"reason": "sale"}]`, want: "error invalid_admission_policy"},
-		"the control plane knows freezes":  {freezes: sale(""), target: Target{Release: "0.10.0-dev+c08a2b2"}},
-		"the control plane is older":       {freezes: sale(""), target: Target{Release: "0.9.0"}, want: "error control_plane_outdated"},
-		"an older one would get only null": {freezes: "null", target: Target{Release: "0.9.0"}, want: "error control_plane_outdated"},
+		"it covers a rule":            {freezes: sale(`, "stacks": ["*-prod"], "accounts": ["444455556666"], "except": ["inbox/web", "AROAOPS:*"]`)},
+		"it has ended":                {freezes: sale(""), target: Target{Now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, want: "freeze_ended"},
+		"it has a malformed account":  {freezes: sale(`, "accounts": ["prod"]`), want: "list_never_matches"},
+		"an exception has no session": {freezes: sale(`, "except": ["AROAOPS"]`), want: "principal_never_matches"},
+		"it has an unknown field":     {freezes: sale(`, "stack": ["web"]`), want: "error invalid_admission_policy"},
+		"it has no end":               {freezes: `[{"reason": "sale"}]`, want: "error invalid_admission_policy"},
+		"it covers everything":        {freezes: sale("")},
+		"the list is null":            {freezes: "null"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, found := Check([]byte(`{"version": 1, "rules": `+rules+`, "freezes": `+test.freezes+`}`), test.target)

@@ -107,15 +107,13 @@ func (d Directory) id(ctx context.Context, principal string) (string, error) {
 	return id + session, err
 }
 
-// Resolve replaces the ARNs in "principals", "approval.by", "acceptAssetsFrom" and "except" with IDs, and writes the times of freezes in
-// RFC 3339. It keeps the comments and the layout of the file, and leaves each ARN in a comment. A file that is not valid JSON is returned
-// as it is, for Check to report.
+// Resolve replaces the ARNs in "principals", "approval.by", "acceptAssetsFrom" and "except" with IDs. It keeps the comments and the layout
+// of the file, and leaves each ARN in a comment. A file that is not valid JSON is returned as it is, for Check to report.
 func (d Directory) Resolve(ctx context.Context, body []byte) ([]byte, error) {
 	root, invalid := input.Parse(body)
 	if invalid != nil {
 		return body, nil //nolint:nilerr // Check reports the syntax error later
 	}
-	standardizeTimes(&root)
 
 	var problems diag.Diagnostics
 	principals := slices.Concat(

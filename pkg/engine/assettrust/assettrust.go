@@ -12,6 +12,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -67,6 +68,7 @@ type Stored struct {
 
 // Files is an asset.Bucket that keeps the digest of each object with the object. Implementations must be safe for concurrent use.
 type Files interface {
+	asset.Bucket
 	// Inspect describes an object. A missing bucket is an error.
 	Inspect(ctx context.Context, bucket, key string) (Stored, error)
 	// PutOnce uploads an object if the key has none, or if it still has the empty archive that was seen. Otherwise it keeps the existing

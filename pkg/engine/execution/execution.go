@@ -30,7 +30,7 @@ type Upload struct {
 	Command runlog.Command `json:"command"`
 	Upload  UploadRef      `json:"upload"`
 	// Subject begins the execution's name. It is the name of one of the upload's stacks, or the result of InboxSubject. It must be empty
-	// for a request without stacks, and for a control plane whose protocol is older than descriptor.NamedExecutions.
+	// for a request without stacks.
 	Subject string `json:"subject,omitempty"`
 }
 

@@ -26,8 +26,6 @@ type Option struct {
 
 	// Step is the option's name in the steps of a flow. It is empty if a step can't set the option.
 	Step string
-	// StepProtocol is the first protocol version (see descriptor.Protocol) in which a control plane accepts the option in a step.
-	StepProtocol int
 	// OneTime is true if a step's option applies to a single deploy, so that a revert to that version does not reuse it.
 	OneTime bool
 
@@ -119,9 +117,6 @@ var ReadByDeployStep = []string{"group", "moves", "prune"}
 // RequireApproval is the option of a deploy or destroy step that holds its approval level. The rollout enforces it, so no request has it.
 const RequireApproval = "requireApproval"
 
-// levelProtocol is the first protocol version in which a control plane accepts RequireApproval.
-const levelProtocol = 7
-
 // StepNames returns the sorted names of all options that a step of a flow may have.
 func StepNames() []string { return stepNames(func(Option) bool { return true }) }
 
@@ -136,19 +131,6 @@ func stepNames(wanted func(Option) bool) []string {
 		}
 	}
 	slices.Sort(names)
-	return names
-}
-
-// UnknownInSteps returns the names of the options that a control plane with the given protocol version does not yet accept in a step.
-func UnknownInSteps(protocol int) (names []string) {
-	if protocol < levelProtocol {
-		names = append(names, RequireApproval)
-	}
-	for _, o := range Table {
-		if o.StepProtocol > protocol {
-			names = append(names, o.Step)
-		}
-	}
 	return names
 }
 

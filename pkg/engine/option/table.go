@@ -46,7 +46,7 @@ var Table = []Option{
 		Flags: []Flag{{Name: "force-stateful-recreation", Commands: planning, Usage: "allow replacing stateful resources"}},
 	},
 	{
-		Key: "recreate", ChangesPlan: true, Step: "recreate", StepProtocol: 6, OneTime: true, Guard: "recreateVia",
+		Key: "recreate", ChangesPlan: true, Step: "recreate", OneTime: true, Guard: "recreateVia",
 		Flags: []Flag{{Name: "recreate", Commands: planning, Usage: "replace the resource with this logical `ID` or path; may be repeated"}},
 	},
 	{
@@ -60,7 +60,7 @@ var Table = []Option{
 		}},
 	},
 	{
-		Key: "importExistingResources", ChangesPlan: true, Step: "importExistingResources", StepProtocol: 6, OneTime: true,
+		Key: "importExistingResources", ChangesPlan: true, Step: "importExistingResources", OneTime: true,
 		Harmless: "a rule must allow the command import",
 		Flags: []Flag{
 			{Name: "import-existing-resources", Commands: preparing, Usage: "import new resources whose custom names exist, if their DeletionPolicy retains them"},
@@ -68,7 +68,7 @@ var Table = []Option{
 		},
 	},
 	{
-		Key: "noPreviousParameters", ChangesPlan: true, Step: "noPreviousParameters", StepProtocol: 6, OneTime: true, Harmless: asTemplate,
+		Key: "noPreviousParameters", ChangesPlan: true, Step: "noPreviousParameters", OneTime: true, Harmless: asTemplate,
 		Flags: []Flag{{Name: "no-previous-parameters", Commands: planning, Usage: "give parameters that you don't pass their defaults, not the values of the last deploy"}},
 	},
 	{

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
@@ -29,7 +30,7 @@ const prodOnly = "prod-only-value"
 func (c *company) submitByHand(who string, command runlog.Command, fields object) runlog.Header {
 	c.Helper()
 	id := run.NewRunID(time.Now())
-	submission := object{"version": 1, "runId": id, "command": command, "protocol": 1}
+	submission := object{"version": 1, "runId": id, "command": command, "protocol": descriptor.Protocol}
 	maps.Copy(submission, fields)
 	x := run.UploadExecution{RunID: id, Command: command, Upload: run.UploadRef{Key: admission.SubmissionKey(who, id)}}
 	c.bucket.Store(x.Upload.Key, encoded(submission))

@@ -183,20 +183,19 @@ func TestTheControlPlanesOwnRunsHaveSecretNamesWithTheirStack(t *testing.T) {
 	})
 }
 
-func TestAClientNamesAnExecutionAsTheProtocolAllows(t *testing.T) {
+func TestAClientNamesAnExecutionAfterItsStack(t *testing.T) {
 	inCompany(t, 1000, everybody, func(c *company) {
-		for protocol, subject := range map[int]string{descriptor.OmittedAssets: "deployment", descriptor.NamedExecutions: "web"} {
-			starter, other := c.as(ann), c.as(bob)
-			starter.Protocol = protocol
-			starter.Console = func(execution string) string { return execution }
-			other.Console = starter.Console
-			asm := c.synthesize(map[string]object{"web": two(subject)})
-			id := must(starter.Submit(c.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}))(c)
-			want := subject + "-deploy-" + id
-			equal(c, want, c.succeeds(id).Execution, "the execution: %v")
-			equal(c, want, starter.Link(id, runlog.CommandDeploy), "the link of the client that has started it: %v")
-			equal(c, want, other.Link(id, runlog.CommandDeploy), "the link of another client: %v")
-		}
+		starter, other := c.as(ann), c.as(bob)
+		starter.Console = func(execution string) string { return execution }
+		other.Console = starter.Console
+		asm := c.synthesize(map[string]object{"web": two("web")})
+
+		id := must(starter.Submit(c.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}))(c)
+
+		want := "web-deploy-" + id
+		equal(c, want, c.succeeds(id).Execution, "the execution: %v")
+		equal(c, want, starter.Link(id), "the link of the client that has started it: %v")
+		equal(c, want, other.Link(id), "the link of another client: %v")
 	})
 }
 
@@ -206,7 +205,7 @@ func TestAnExecutionCannotBeNamedAfterAnotherStack(t *testing.T) {
 		for _, subject := range []string{"toy", "inbox_ci"} {
 			id := run.NewRunID(time.Now())
 			x := run.UploadExecution{RunID: id, Command: runlog.CommandDestroy, Upload: run.UploadRef{Key: admission.SubmissionKey(ann, id)}, Subject: subject}
-			c.bucket.Store(x.Upload.Key, encoded(object{"version": 1, "runId": id, "command": "destroy", "stacks": []any{object{"id": "web", "name": "web"}}}))
+			c.bucket.Store(x.Upload.Key, encoded(object{"version": 1, "runId": id, "command": "destroy", "protocol": descriptor.Protocol, "stacks": []any{object{"id": "web", "name": "web"}}}))
 			c.startByHand(x.Name(), x)
 			c.fails(id, "a stack that the upload does not select")
 		}

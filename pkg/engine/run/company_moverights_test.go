@@ -5,14 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/state/moves"
 )
 
 func TestAMoveWithinAStackNeedsOnlyThePermissionToDeploy(t *testing.T) {
@@ -108,43 +106,4 @@ func TestWritingTheFileOfMovesNeedsOnlyThePermissionToPlan(t *testing.T) {
 		c.setPolicy(developersMay(`"stacks": ["web"], "commands": ["plan"]`))
 		c.fails(refactor(c, true, true), "is for stack old")
 	})
-}
-
-func TestTheControlPlaneOfRelease060GetsNoNewKindOfEntry(t *testing.T) {
-	at := func(path string) object {
-		r := showing(path[strings.LastIndexByte(path, '/'):])
-		r["Metadata"] = object{"aws:cdk:path": "web/" + path + "/Resource"}
-		return r
-	}
-	const construct = `{"from": "web/Old", "to": "web/New"}`
-	const resource = `{"from": "web/Old/Alerts", "to": "web/New/Alerts"}`
-	for name, test := range map[string]struct{ file, refusal string }{
-		"a version":                   {`{"version": 2, "moves": []}`, "has a version"},
-		"a wildcard":                  {`{"moves": [{"from": "*/A", "to": "*/B"}]}`, "has the entry */A"},
-		"a stack":                     {`{"moves": [{"from": "shop", "to": "web"}]}`, "has the entry shop"},
-		"a construct":                 {`{"moves": [` + construct + `]}`, "web/Old/Alerts has to move"},
-		"a construct that is not due": {`{"moves": [{"from": "web/Never", "to": "web/New"}]}`, ""},
-		"a resource with a part":      {`{"moves": [` + resource + `]}`, ""},
-		"a construct and its resources": {
-			`{"moves": [` + construct + `,` + resource + `, {"from": "web/Old/Alerts/Part", "to": "web/New/Alerts/Part"}]}`, "",
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inCompany(t, 1000, developersMay(`"stacks": ["*"]`), func(c *company) {
-				c.succeeds(c.requestDeploy(admin, "web", resources(object{"OldAlerts": at("Old/Alerts"), "OldAlertsPart": at("Old/Alerts/Part")})))
-				files := filesOf(map[string]object{"web": resources(object{"NewAlerts": at("New/Alerts"), "NewAlertsPart": at("New/Alerts/Part")})})
-				files[moves.FileName] = []byte(test.file)
-				asm := c.assemblyOf(files)
-				caller := c.as(ann)
-				caller.Protocol = descriptor.NamedExecutions
-				id, err := caller.Submit(c.Context(), asm, asm.Stacks, planOfDeploy)
-				switch {
-				case test.refusal == "":
-					c.succeeds(must(id, err)(c))
-				case err == nil || !strings.Contains(err.Error(), test.refusal):
-					c.Errorf("the plan has returned %v, want a refusal with %q", err, test.refusal)
-				}
-			})
-		})
-	}
 }

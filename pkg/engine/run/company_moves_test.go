@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -95,19 +94,5 @@ func TestAMoveThatThePlanDidNotShowIsRefused(t *testing.T) {
 		sub.PlanRun = c.succeeds(c.requestMoved("old", planOfDeploy)).RunID
 		c.beforeMove("old")
 		c.fails(c.requestMoved("old", sub), "would move old.Old")
-	})
-}
-
-func TestAnOlderControlPlaneGetsNoDeployWithADueMove(t *testing.T) {
-	inCompany(t, 1000, developersMay(`"stacks": ["*"]`), func(c *company) {
-		c.beforeMove("old")
-		caller := c.as(ann)
-		caller.Protocol = descriptor.OmittedAssets
-		due := c.movedApp("old")
-		if _, err := caller.Submit(c.Context(), due, due.Stacks, plainDeploy); err == nil || !strings.Contains(err.Error(), "old.Old has to move") {
-			c.Errorf("the deploy has returned %v, want a refusal", err)
-		}
-		other := c.movedApp("never")
-		c.succeeds(must(caller.Submit(c.Context(), other, other.Stacks, plainDeploy))(c))
 	})
 }

@@ -92,7 +92,7 @@ func (c *company) StartExecution(ctx context.Context, name string, input []byte)
 	return err
 }
 
-// Running implements remote.Prober.
+// Running implements remote.Starter.
 func (c *company) Running(ctx context.Context, name string, input []byte) (bool, error) {
 	_, err := c.x.Start(ctx, hostedMachines+"run", name, input)
 	if asl.IsExecutionAlreadyExists(err) {
@@ -117,7 +117,7 @@ func (c *company) setPolicy(policy string) {
 // as returns the control plane as a caller's command line sees it.
 func (c *company) as(who string) *remote.Plane {
 	return &remote.Plane{
-		Account: account, Region: region, Who: who, Protocol: descriptor.Protocol, Clock: clock.Real{}, Runs: c.log, Start: c, Reports: c.bucket,
+		Account: account, Region: region, Who: who, Clock: clock.Real{}, Runs: c.log, Start: c, Reports: c.bucket,
 		Uploads: &upload.Client{API: c.bucket, Bucket: uploads, Owner: account},
 	}
 }

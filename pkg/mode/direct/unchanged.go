@@ -16,11 +16,6 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.opts.ReadOnly && !onlyPlans(sub) {
 		return "", errReadOnly
 	}
-	if sub.Options.KeepAssets {
-		if err := p.refuseOlderControlPlane(ctx); err != nil {
-			return "", err
-		}
-	}
 	if !p.expectsNoChanges(ctx, sub) {
 		return p.Plane.Submit(ctx, asm, stacks, sub)
 	}

@@ -137,7 +137,7 @@ type Reports interface {
 	// Outputs returns the stack outputs that a run has reported to this caller, or nil if there are none.
 	Outputs(ctx context.Context, runID string) (map[string]any, error)
 	// Link returns the URL of the run in the AWS console, or "" if it is not known.
-	Link(runID string, command runlog.Command) string
+	Link(runID string) string
 }
 
 // Queries are the requests that a control plane serves without starting a run. If a request is denied, the error is a diag.Diagnostics.

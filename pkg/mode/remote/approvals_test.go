@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -45,8 +44,7 @@ func TestADeployThatMayPublishAnAssetNeedsItsApproval(t *testing.T) {
 			w := newWorld(t)
 			deploy := func(files map[string]string, o run.Options) runlog.Header {
 				caller := w.as(ann)
-				caller.Protocol = descriptor.Protocol
-				caller.Start = w.plane // It does not wait for the end of the execution.
+				caller.Start = withoutWait{w}
 				asm := w.synthesized(files)
 				id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: o})
 				for err == nil {

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
@@ -40,10 +39,7 @@ type earlierPlan struct {
 }
 
 // omitsAssets reports whether a deploy of the stacks leaves out the assets that are present.
-func (p *Plane) omitsAssets(stacks []*assembly.Stack) bool {
-	if p.Protocol < descriptor.OmittedAssets {
-		return false
-	}
+func omitsAssets(stacks []*assembly.Stack) bool {
 	var total int64
 	for _, a := range assetsOf(stacks) {
 		if a.Kind == assembly.AssetImage || asset.Made(a.Asset) {
@@ -70,7 +66,7 @@ func (p *Plane) omitsAssets(stacks []*assembly.Stack) bool {
 // submitDeploy submits a deploy that publishes assets.
 func (p *Plane) submitDeploy(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, d draft) (runID string, err error) {
 	var archive *upload.Package
-	if !p.omitsAssets(stacks) {
+	if !omitsAssets(stacks) {
 		if archive, d.Images, err = p.uploadAll(ctx, asm, stacks); err != nil {
 			return "", err
 		}
@@ -198,7 +194,7 @@ func (p *Plane) submitPlan(ctx context.Context, asm *assembly.Assembly, stacks [
 	if err != nil {
 		return "", err
 	}
-	d.FindAssets = sub.Command == runlog.CommandPlan && !sub.ReadOnly && !sub.Options.SkipAssets && p.omitsAssets(stacks)
+	d.FindAssets = sub.Command == runlog.CommandPlan && !sub.ReadOnly && !sub.Options.SkipAssets && omitsAssets(stacks)
 	runID, err := p.send(ctx, d, templates)
 	if err == nil && d.FindAssets {
 		p.planned.Store(&earlierPlan{stacks: slices.Clone(stacks), runID: runID})

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
@@ -43,13 +42,6 @@ func largeApp(word string) map[string]string {
 	app["asset.page.html"] = string(noise)
 	app["web.template.json"] = strings.Replace(app["web.template.json"], `"one"`, `"`+word+`"`, 1)
 	return app
-}
-
-// current returns the client of a caller whose control plane has this release.
-func (w *world) current(who string) *remote.Plane {
-	p := w.as(who)
-	p.Protocol = descriptor.Protocol
-	return p
 }
 
 // cost is what a command has caused.
@@ -120,7 +112,7 @@ func TestADeployUploadsOnlyTheFilesThatTheirDestinationsLack(t *testing.T) {
 	w := newWorld(t)
 	app := largeApp("one")
 	asm := w.synthesized(app)
-	me := w.current(ann)
+	me := w.as(ann)
 	w.expect(me, asm, planOfDeploy, cost{0, planned})
 	w.expect(me, asm, plainDeploy, cost{1, deployed})
 	if string(w.published("page.html")) != app["asset.page.html"] {
@@ -130,15 +122,15 @@ func TestADeployUploadsOnlyTheFilesThatTheirDestinationsLack(t *testing.T) {
 	if z, err := zip.NewReader(bytes.NewReader(code), int64(len(code))); err != nil || len(z.File) != 2 || z.File[1].Name != "lib/a.js" {
 		t.Errorf("the code was not published as it is: %v", err)
 	}
-	w.expect(w.current(ann), asm, deployYes, cost{0, deployed})
-	w.expect(w.current(ann), w.synthesized(largeApp("two")), deployYes, cost{0, deployed})
+	w.expect(w.as(ann), asm, deployYes, cost{0, deployed})
+	w.expect(w.as(ann), w.synthesized(largeApp("two")), deployYes, cost{0, deployed})
 
 	// Others need not even have the source.
 	app = largeApp("three")
 	delete(app, "asset.page.html")
-	w.expect(w.current(bob), w.synthesized(app), deployYes, cost{0, askedAndDeploys})
+	w.expect(w.as(bob), w.synthesized(app), deployYes, cost{0, askedAndDeploys})
 	w.unpublish("code.zip")
-	me = w.current(mallory)
+	me = w.as(mallory)
 	asm = w.synthesized(largeApp("four"))
 	w.expect(me, asm, planOfDeploy, cost{0, planned})
 	w.expect(me, asm, plainDeploy, cost{0, deployed})
@@ -150,13 +142,13 @@ func TestADeployUploadsOnlyTheFilesThatTheirDestinationsLack(t *testing.T) {
 func TestSmallAssetsNeedNoOtherRunAndAPlanHasNone(t *testing.T) {
 	w := newWorld(t)
 	asm := w.synthesized(webApp())
-	w.expect(w.current(ann), asm, planOfDeploy, cost{0, planned})
+	w.expect(w.as(ann), asm, planOfDeploy, cost{0, planned})
 	for _, key := range w.bucket.Keys() {
 		if body, _ := w.bucket.Body(key); bytes.Contains(body, []byte("asset.code/index.js")) {
 			t.Errorf("the plan has uploaded an asset in %s", key)
 		}
 	}
-	w.expect(w.current(ann), asm, deployYes, cost{0, deployed})
+	w.expect(w.as(ann), asm, deployYes, cost{0, deployed})
 }
 
 func TestAnEmptyDirectoryIsPublishedAsAnEmptyArchive(t *testing.T) {
@@ -166,28 +158,10 @@ func TestAnEmptyDirectoryIsPublishedAsAnEmptyArchive(t *testing.T) {
 	if err := errors.Join(os.RemoveAll(source), os.Mkdir(source, 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	w.expect(w.current(ann), asm, deployYes, cost{0, askedAndDeploys})
+	w.expect(w.as(ann), asm, deployYes, cost{0, askedAndDeploys})
 	code := w.published("code.zip")
 	if z, err := zip.NewReader(bytes.NewReader(code), int64(len(code))); err != nil || len(z.File) != 0 {
 		t.Errorf("the archive is not empty: %v", err)
-	}
-}
-
-func TestAControlPlaneOfRelease040GetsEveryAssetInTheAssemblysArchive(t *testing.T) {
-	w := newWorld(t)
-	me := w.as(ann)
-	me.Protocol = descriptor.Groups
-	asm := w.synthesized(largeApp("one"))
-	w.expect(me, asm, planOfDeploy, cost{0, planned})
-	w.expect(me, asm, deployYes, cost{1, deployed})
-	whole, err := upload.Gather(w.ctx, asm, asm.Stacks)
-	if err != nil || !slices.Contains(w.bucket.Keys(), admission.ArchiveKey(ann, whole.Digest)) {
-		t.Errorf("no archive has all assets: %v", err)
-	}
-	for _, key := range w.bucket.Keys() {
-		if body, _ := w.bucket.Body(key); strings.Contains(key, "/submissions/") && bytes.Contains(body, []byte("findAssets")) {
-			t.Errorf("release 0.4.0 would reject %s", body)
-		}
 	}
 }
 
@@ -195,9 +169,9 @@ func TestAnAssetThatHasDisappearedStopsTheDeployBeforeAnyChange(t *testing.T) {
 	w := newWorld(t)
 	asm := w.synthesized(largeApp("one"))
 	publish := run.Submission{Command: runlog.CommandDeploy, Options: run.Options{AssetsOnly: true}}
-	w.expect(w.current(ann), asm, publish, cost{1, askedAndDeploys})
+	w.expect(w.as(ann), asm, publish, cost{1, askedAndDeploys})
 
-	me := w.current(bob)
+	me := w.as(bob)
 	w.expect(me, asm, planOfDeploy, cost{0, planned})
 	w.unpublish("page.html")
 	w.failed(w.expect(me, asm, plainDeploy, cost{0, refused}), request.SummaryOmitted)
@@ -222,7 +196,7 @@ func TestAnAssetThatCannotBeCheckedIsUploaded(t *testing.T) {
 	w.plane.Engine.AssetPublished = func(context.Context, assembly.Asset, asset.Env) (bool, error) {
 		return false, errors.New("access denied")
 	}
-	me := w.current(ann)
+	me := w.as(ann)
 	var notices string
 	me.Capabilities().WatchDelays(func(message string) { notices += message })
 	w.expect(me, w.synthesized(largeApp("one")), deployYes, cost{1, askedAndDeploys})
@@ -237,8 +211,8 @@ func TestOnlyACallerWhoMayDeployLearnsWhatIsPublished(t *testing.T) {
 	asm := w.synthesized(largeApp("one"))
 	preview := deployYes
 	preview.Options.Group = previewOf("a", 1)
-	w.expect(w.current(ann), asm, preview, cost{1, askedAndDeploys})
-	w.expect(w.current("AROAWEB:bob"), asm, preview, cost{0, askedAndDeploys})
+	w.expect(w.as(ann), asm, preview, cost{1, askedAndDeploys})
+	w.expect(w.as("AROAWEB:bob"), asm, preview, cost{0, askedAndDeploys})
 
 	w.plane.Engine.AssetPublished = func(_ context.Context, a assembly.Asset, _ asset.Env) (bool, error) {
 		t.Errorf("the plan has looked for %s", a.ID)
@@ -246,7 +220,7 @@ func TestOnlyACallerWhoMayDeployLearnsWhatIsPublished(t *testing.T) {
 	}
 	check := planOfDeploy
 	check.Options.AssetsOnly = true
-	id := w.expect(w.current(mallory), asm, check, cost{0, planned})
+	id := w.expect(w.as(mallory), asm, check, cost{0, planned})
 	if report, _ := w.bucket.Body(admission.ReportKey(mallory, id)); len(report) == 0 || bytes.Contains(report, []byte("present")) {
 		t.Errorf("the report is %q", report)
 	}
@@ -321,13 +295,13 @@ func TestNobodyBuildsAnImageThatTheRegistryHas(t *testing.T) {
 	w, r := newImageWorld(t)
 	want, archive := archived(t, 4)
 	asm := w.synthesized(imageApp(archive))
-	me := w.current(ann)
+	me := w.as(ann)
 	w.expect(me, asm, planOfDeploy, cost{0, planned})
 	me.Images = &image.Builder{Command: "no-such-builder", TempDir: t.TempDir()}
 	w.expect(me, asm, plainDeploy, cost{0, deployed})
 	r.has(t, "images-"+w.account(), "server", want)
 
-	colleague := w.current(bob) // has no builder
+	colleague := w.as(bob) // has no builder
 	w.expect(colleague, asm, planOfDeploy, cost{0, planned})
 	w.expect(colleague, asm, plainDeploy, cost{0, deployed})
 	w.expect(colleague, asm, plainDeploy, cost{0, askedAndDeploys})
@@ -342,7 +316,7 @@ func TestARolloutUploadsWhatAnyEnvironmentLacksAndCanRevert(t *testing.T) {
 		app["web.assets.json"] = strings.Replace(app["web.assets.json"], `"page.html"`, `"page-${AWS::AccountId}-${AWS::Region}"`, 1)
 		asm := s.synthesized(app)
 		s.nextRollout(func(o *spec.Order) { o.Stacks = spec.StacksOf(asm) })
-		p := s.current(who)
+		p := s.as(who)
 		p.StartRollout = s
 		got := s.costOf(func() { s.must(p.Capabilities().Rollouts.Begin(s.ctx, s.order, spec.Secrets{}, asm)) })
 		if want := (cost{pages, planned + ", " + planned}); got != want {
@@ -357,23 +331,4 @@ func TestARolloutUploadsWhatAnyEnvironmentLacksAndCanRevert(t *testing.T) {
 	s.published("page-222222222222-eu-west-1")
 	s.must(s.retryOrRevert(ann, nil, &spec.Revert{Environments: []string{"production"}}))
 	s.advanceTo("SUCCEEDED", 2)
-}
-
-func TestAControlPlaneOfRelease060CannotKeepTheAssetStorageOfAStack(t *testing.T) {
-	w := newWorld(t)
-	me := w.as(ann)
-	me.Protocol = descriptor.NamedExecutions
-	asm := w.synthesized(largeApp("one"))
-	_, err := me.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: "migrate", Options: run.Options{KeepAssets: true}})
-	if err == nil || !strings.Contains(err.Error(), "would ignore --use-cdk-bootstrap-assets") || len(w.bucket.Keys()) > 0 {
-		t.Errorf("the migration has the error %v after the uploads %q, want a refusal before any", err, w.bucket.Keys())
-	}
-	if _, err := me.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{MoveAssets: true}}); err != nil {
-		t.Fatal(err)
-	}
-	for _, key := range w.bucket.Keys() {
-		if body, _ := w.bucket.Body(key); bytes.Contains(body, []byte("moveAssets")) {
-			t.Errorf("release 0.6.0 would reject %s", body)
-		}
-	}
 }

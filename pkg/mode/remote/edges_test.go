@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -23,6 +24,8 @@ import (
 type idleStarter struct{}
 
 func (idleStarter) StartExecution(context.Context, string, []byte) error { return nil }
+
+func (idleStarter) Running(context.Context, string, []byte) (bool, error) { return false, nil }
 
 func TestSubmitTimesOutIfTheRunNeverStarts(t *testing.T) {
 	w := newWorld(t)
@@ -77,7 +80,11 @@ func TestTheConsoleLinkDependsOnThePartition(t *testing.T) {
 			UploadsBucket: "uploads", Table: "slipway",
 		}
 		p := remote.Connect(aws.Config{Region: "us-east-1"}, d, "AIDAX")
-		if got := p.Link("x", runlog.CommandDeploy); got != want {
+		p.Runs = &memory.RunLog{}
+		if _, err := p.Runs.CreateRun(t.Context(), runlog.Header{RunID: "x", Root: "x", Execution: "deployment-deploy-x"}); err != nil {
+			t.Fatal(err)
+		}
+		if got := p.Link("x"); got != want {
 			t.Errorf("%s: got %s, want %q", partition, got, want)
 		}
 		if account, region, err := p.Identity(context.Background()); err != nil || account != "111122223333" || region != "us-east-1" {

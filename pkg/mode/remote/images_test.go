@@ -207,7 +207,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 		}
 	}
 	r.accept(-1)
-	before := len(w.bucket.Calls())
+	w.forbidUploads()
 	id, err := deploy()
 	if err != nil {
 		t.Fatal(err)
@@ -216,10 +216,8 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Failure)
 	}
 	r.has(t, "images-"+w.account(), "server", want)
-	w.sentNothing(before)
 
 	// Another deploy builds nothing and sends nothing.
-	before = len(w.bucket.Calls())
 	if id, err = deploy(); err != nil {
 		t.Fatal(err)
 	}
@@ -227,7 +225,6 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Failure)
 	}
 	r.has(t, "images-"+w.account(), "server", want)
-	w.sentNothing(before)
 }
 
 func TestAnImageForTwoPlatformsArrivesWithBoth(t *testing.T) {
@@ -279,19 +276,14 @@ func TestAnImageForTwoPlatformsArrivesWithBoth(t *testing.T) {
 	}
 }
 
-// sentNothing checks that no assembly or image has been uploaded since the bucket call with the given index. Only the deploy request and
-// its result may have been written.
-func (w *world) sentNothing(since int) {
-	w.Helper()
-	puts := 0
-	for _, call := range w.bucket.Calls()[since:] {
-		if strings.HasPrefix(call, "Put") || strings.HasPrefix(call, "Upload") {
-			puts++
+// forbidUploads fails the test if an assembly or an image is uploaded from now on. Requests and their results may still be written.
+func (w *world) forbidUploads() {
+	w.bucket.Fail = func(call, key string) error {
+		writes := strings.HasPrefix(call, "Put") || strings.HasPrefix(call, "Upload")
+		if writes && (strings.Contains(key, "/assemblies/") || strings.Contains(key, "/images/")) {
+			w.Errorf("%s was uploaded", key)
 		}
-	}
-	// Two uploads are expected: the caller's request, and the result file that the control plane writes for the stack's run.
-	if puts > 2 {
-		w.Errorf("%d objects were uploaded", puts)
+		return nil
 	}
 }
 
@@ -368,7 +360,9 @@ func TestImagesArePublishedOnTheirOwnAndLeftOut(t *testing.T) {
 		options run.Options
 		records int
 	}{{run.Options{AssetsOnly: true}, 0}, {run.Options{SkipAssets: true}, 1}} {
-		before := len(w.bucket.Calls())
+		if c.options.SkipAssets {
+			w.forbidUploads()
+		}
 		id, err := me.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: c.options})
 		if err != nil {
 			t.Fatal(err)
@@ -377,8 +371,5 @@ func TestImagesArePublishedOnTheirOwnAndLeftOut(t *testing.T) {
 			t.Fatalf("%+v: %+v, records %v", c.options, h.Failure, w.stateKeys())
 		}
 		r.has(t, "images-"+w.account(), "server", want)
-		if c.options.SkipAssets {
-			w.sentNothing(before)
-		}
 	}
 }

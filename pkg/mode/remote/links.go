@@ -9,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/consolelink"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -21,15 +20,12 @@ const logMargin = 5 * time.Minute
 const linkTimeout = 10 * time.Second
 
 // Link returns the AWS console URL of a run's execution, or "" if it is unknown.
-func (p *Plane) Link(runID string, command runlog.Command) string {
+func (p *Plane) Link(runID string) string {
 	if p.Console == nil {
 		return ""
 	}
 	if name, ok := p.started.Load(runID); ok {
 		return p.Console(name.(string))
-	}
-	if p.Protocol < descriptor.NamedExecutions {
-		return p.Console(run.UploadExecution{RunID: runID, Command: command}.Name())
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), linkTimeout)
 	defer cancel()

@@ -6,7 +6,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/notify"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
@@ -34,7 +33,6 @@ func TestAFollowedDeployIsAnnouncedOnlyIfItFailsAfterItHasBegun(t *testing.T) {
 				"web.json":      c.template,
 			})
 			caller := w.as(ann)
-			caller.Protocol = descriptor.Watch
 			id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Watch: c.watch})
 			if err != nil {
 				t.Fatal(err)

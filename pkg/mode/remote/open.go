@@ -83,15 +83,14 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	clk := clock.Real{}
 	bucket := s3store.NewClient(cfg, d.Region)
 	p := &Plane{
-		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket, stateBucket: d.StateBucket,
+		Account: d.Account, Region: region, Who: who, Clock: clk, Reports: bucket, stateBucket: d.StateBucket,
 		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: incompleteUploadsDir(), Patience: s3upload.Patience},
 		Runs:    &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: d.Table, Objects: unreachable{}, Clock: clk},
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},
 		Console: func(execution string) string { return consoleLink(d, execution) },
 		logs:    func(h runlog.Header) string { return logsLink(d, h) },
-	}
-	if d.RolloutStateMachine != "" {
-		p.StartRollout = &machine{client: sfn.NewFromConfig(cfg), arn: d.RolloutStateMachine}
+
+		StartRollout: &machine{client: sfn.NewFromConfig(cfg), arn: d.RolloutStateMachine},
 	}
 	if d.VaultKey != "" {
 		p.Sealer = &secret.KMS{Client: kms.NewFromConfig(cfg), KeyID: d.VaultKey, Objects: unreachable{}}
@@ -120,7 +119,7 @@ func (m *machine) StartExecution(ctx context.Context, name string, input []byte)
 	return err
 }
 
-// Running implements Prober. Users of the control plane have no permission to call DescribeExecution. Running therefore calls
+// Running implements Starter. Users of the control plane have no permission to call DescribeExecution. Running therefore calls
 // StartExecution again, which succeeds if the execution is still running.
 func (m *machine) Running(ctx context.Context, name string, input []byte) (bool, error) {
 	_, err := m.client.StartExecution(ctx, &sfn.StartExecutionInput{

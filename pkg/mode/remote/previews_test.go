@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
@@ -38,7 +37,6 @@ func (w *world) inGroup(who string, command runlog.Command, group stackgroup.Spe
 		"t.json":        `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}}}`,
 	})
 	caller := w.as(who)
-	caller.Protocol = descriptor.Protocol
 	id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: command, Options: run.Options{Group: group}})
 	var h runlog.Header
 	if err == nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -70,16 +69,8 @@ func (b *digestBucket) PutOnce(ctx context.Context, bucket, key string, body io.
 	return b.Put(ctx, bucket, key, body, size)
 }
 
-// keepDigests replaces the world's asset bucket, before any run.
-func (w *world) keepDigests() *digestBucket {
-	b := &digestBucket{LocalBucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}}
-	w.plane.Engine.Uploads.(*admission.Publisher).Bucket = b
-	return b
-}
-
 func newTeams(t *testing.T, rules ...string) *world {
 	w := newWorld(t)
-	w.keepDigests()
 	w.policy(policyOf(append(rules, payTeam, webTeam)...))
 	return w
 }
@@ -107,7 +98,7 @@ func replaced(app map[string]string, was, now string) map[string]string {
 func (w *world) attempt(who string, sub run.Submission, app map[string]string, code string) runlog.Header {
 	w.Helper()
 	asm := w.synthesized(app)
-	caller := w.current(who)
+	caller := w.as(who)
 	caller.Images = &image.Builder{Command: "no-such-builder", TempDir: w.TempDir()}
 	id, err := caller.Submit(w.ctx, asm, asm.Stacks, sub)
 	if err != nil {
@@ -177,7 +168,7 @@ func TestTeamsShareIdenticalAssets(t *testing.T) {
 			w.attempt(ann, skipAssets, app(), untrusted)
 			w.attempt(ann, onlyPublish, app(), "")
 			w.attempt("AROAWEB:colleague", skipAssets, app(), "")
-			w.expect(w.current("AROAWEB:next"), w.synthesized(app()), planOfDeploy, cost{0, planned})
+			w.expect(w.as("AROAWEB:next"), w.synthesized(app()), planOfDeploy, cost{0, planned})
 
 			w.policy(policyOf(`{"inboxes": ["shop"], "stacks": ["web-*"]}`))
 			x := inboxExecution(w, "shop", "app.zip", zipped(t, replaced(app(), "web-app", "web-shop")))
@@ -200,7 +191,7 @@ func TestADeployWithoutSourcesIsRepeatedWithThoseToCompare(t *testing.T) {
 	theirs := replaced(largeApp("one"), "web-app", "pay-app")
 	theirs["asset.page.html"] = "pay"
 	w.attempt(pat, onlyPublish, theirs, "")
-	id := w.expect(w.current(ann), w.synthesized(largeApp("two")), deployYes, cost{0, refused + ", " + refused + ", " + planned})
+	id := w.expect(w.as(ann), w.synthesized(largeApp("two")), deployYes, cost{0, refused + ", " + refused + ", " + planned})
 	w.wantCode(id, untrusted)
 }
 
@@ -256,8 +247,8 @@ func TestAPlanWarnsItsApproverOfAnAssetThatWasNotCompared(t *testing.T) {
 		t.Errorf("the plan has %v", h.Diagnostics)
 	}
 
-	caller := w.current(ann)
-	caller.Start = w.plane // It does not wait for the end of the execution.
+	caller := w.as(ann)
+	caller.Start = withoutWait{w}
 	asm := w.synthesized(app())
 	id, err := caller.Submit(w.ctx, asm, asm.Stacks, deployYes)
 	for h := (runlog.Header{}); err == nil && h.Waiting == nil && h.Status != runlog.StatusClosed; {
@@ -267,7 +258,7 @@ func TestAPlanWarnsItsApproverOfAnAssetThatWasNotCompared(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked, err := w.current(boss).Capabilities().Queries.Review(w.ctx, id, "", decision.Decision{})
+	asked, err := w.as(boss).Capabilities().Queries.Review(w.ctx, id, "", decision.Decision{})
 	if err != nil || !hasCode(asked.Warnings, notice) {
 		t.Errorf("the approver gets the warnings %v: %v", asked.Warnings, err)
 	}
@@ -275,7 +266,7 @@ func TestAPlanWarnsItsApproverOfAnAssetThatWasNotCompared(t *testing.T) {
 
 func TestTheLoserOfARaceIsRefusedBeforeItsStackChanges(t *testing.T) {
 	w := newTeams(t)
-	bucket := w.keepDigests()
+	bucket := w.assets
 	w.attempt(pat, onlyPublish, scriptApp("pay-api", "pay"), "")
 	w.unpublish(scriptKey)
 	bucket.first = func() {
@@ -296,7 +287,7 @@ func TestTheLoserOfARaceIsRefusedBeforeItsStackChanges(t *testing.T) {
 
 func TestAnAssetWithoutAnEntryIsAcceptedAndGetsNoOwner(t *testing.T) {
 	w := newTeams(t)
-	if err := w.keepDigests().Put(w.ctx, "assets", scriptKey, strings.NewReader("old"), 3); err != nil {
+	if err := w.assets.Put(w.ctx, "assets", scriptKey, strings.NewReader("old"), 3); err != nil {
 		t.Fatal(err)
 	}
 	w.attempt(pat, plainDeploy, scriptApp("pay-api", "old"), "")
@@ -332,7 +323,6 @@ func TestAResourceKeepsItsContentWhenItMovesToAnotherStack(t *testing.T) {
 
 func TestARevertReturnsToTheAssetsOfAFormerCaller(t *testing.T) {
 	s := newStaging(t, toProduction)
-	s.keepDigests()
 	roll := func(who, key string) {
 		t.Helper()
 		asm := s.synthesized(replaced(scriptApp("web-shop", key), scriptKey, key))
@@ -357,7 +347,7 @@ func TestAStackIsJudgedForAnAssetInTheManifestOfAnotherStack(t *testing.T) {
 		testfiles.Stack{ID: "web", Name: "web-shop", Assets: "assets.json"},
 	)
 	asm := w.synthesized(app)
-	id, err := w.current(ann).Submit(w.ctx, asm, asm.Stacks[:1], plainDeploy)
+	id, err := w.as(ann).Submit(w.ctx, asm, asm.Stacks[:1], plainDeploy)
 	if err != nil || asm.Stacks[0].Name != "web-borrower" {
 		t.Fatalf("deploying %s: %v", asm.Stacks[0].Name, err)
 	}

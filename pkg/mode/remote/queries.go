@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
@@ -58,7 +57,6 @@ func (q queries) LatestRollout(ctx context.Context) (id string, err error) {
 // submitQuery submits a query, waits for its run, and decodes the response.
 func submitQuery[R any](ctx context.Context, p *Plane, command runlog.Command, fill func(*admission.Submission)) (response R, err error) {
 	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), command)
-	s.Protocol = min(p.Protocol, descriptor.Protocol)
 	fill(&s)
 	if err := p.begin(ctx, s); err != nil {
 		return response, err

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -50,17 +49,19 @@ func TestTheAuditRecordSaysThatNobodyFollowsADetachedRun(t *testing.T) {
 	w := newWorld(t)
 	w.policy(policyOf())
 	asm := w.synthesized(webApp())
-	for protocol, want := range map[int]bool{descriptor.Groups: false, descriptor.Detach: true} {
-		caller := w.as(ann)
-		caller.Protocol = protocol
-		id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Detach: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		events := w.events(id)
-		if end := events[len(events)-1]; end.Result != runlog.ResultFailed || slices.Contains(end.Audit.Options, audit.Detach) != want {
-			t.Errorf("with protocol %d the run ends as %s with the options %q, want a failure with detach: %t", protocol, end.Result, end.Audit.Options, want)
-		}
+
+	id, err := w.as(ann).Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Detach: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	events := w.events(id)
+	end := events[len(events)-1]
+	if end.Result != runlog.ResultFailed {
+		t.Errorf("the run ends as %s, want a failure", end.Result)
+	}
+	if !slices.Contains(end.Audit.Options, audit.Detach) {
+		t.Errorf("the run has the options %q, want detach among them", end.Audit.Options)
 	}
 }
 

@@ -22,14 +22,12 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -41,10 +39,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
-// Starter starts executions of a state machine. StartExecution returns no error if an execution with the same name already exists, even if
-// that execution has a different input.
+// Starter starts executions of a state machine.
 type Starter interface {
+	// StartExecution returns no error if an execution with the same name already exists, even if that execution has a different input.
 	StartExecution(ctx context.Context, name string, input []byte) error
+	// Running reports whether an execution that was started with this input is still running.
+	Running(ctx context.Context, name string, input []byte) (bool, error)
 }
 
 // ReportAPI is the part of the S3 client that reads reports, the objects in which the control plane returns a run's results.
@@ -67,9 +67,7 @@ type Plane struct {
 	// Runs is the run log, which stores each run's status and events. Plane reads only the parts that callers have access to.
 	Runs  runlog.Store
 	Start Starter
-	// Protocol is the protocol version that the control plane supports (see descriptor.Protocol).
-	Protocol int
-	// StartRollout starts executions of the rollout state machine. It is nil if the control plane has none.
+	// StartRollout starts executions of the rollout state machine.
 	StartRollout Starter
 	// Sealer encrypts the values of NoEcho parameters with the control plane's vault key. It is nil if there is no such key.
 	Sealer secret.Sealer
@@ -142,12 +140,6 @@ func (p *Plane) WatchUploads(watch func() (sent func(done, total int64), end fun
 // ended: if the control plane rejects the request, it closes the run as failed and records the reason.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	d, err := p.draft(stacks, sub)
-	if err == nil && sub.Deploys() && sub.Options.Task == nil && !sub.Options.AssetsOnly {
-		err = p.refuseDueMoves(ctx, asm, stacks, runlog.StackRef{Account: cmp.Or(d.Account, p.Account), Region: p.Region})
-	}
-	if err == nil && sub.Command == tasks.Refactor {
-		_, err = p.entriesToCheck(asm)
-	}
 	switch {
 	case err != nil:
 		return "", err
@@ -175,55 +167,13 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 	s.PlanRun = sub.PlanRun
 	s.Caller = sub.Caller
 	s.Region = p.Region
-	if s.Protocol = min(p.Protocol, descriptor.Protocol); s.Protocol > 0 {
-		s.Commit = sub.Commit
-		s.ShowPlan = sub.ShowPlan
-	}
-	s.Detach = sub.Detach && p.Protocol >= descriptor.Detach
-	s.Watch = sub.Watch && p.Protocol >= descriptor.Watch
-	s.Unreviewed = sub.Unreviewed && p.Protocol >= descriptor.Unreviewed
-	if p.Protocol < descriptor.Groups {
-		s.Options.Context = ""
-		if s.Options.Group != (stackgroup.Spec{}) {
-			return draft{}, diag.Diagnostics{{
-				Severity: diag.Error, Code: "control_plane_outdated",
-				Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
-			}}
-		}
-	}
-	if p.Protocol >= descriptor.SourceURL {
-		s.SourceURL = sub.SourceURL
-	}
-	if p.Protocol < descriptor.LiveValues {
-		s.Options.SkipLiveReads = false
-		if s.Options.OnDrift != "" {
-			return draft{}, diag.Diagnostics{{
-				Severity: diag.Error, Code: "control_plane_outdated",
-				Summary: "this control plane supports --on-drift only for a deploy", Next: "Upgrade it with `slipway bootstrap`, or run `slipway drift`.",
-			}}
-		}
-	}
-	if p.Protocol < descriptor.SmallStacks {
-		s.Options.MoreSmallStacks = false
-		if s.Options.Stacks == request.StacksAtOnce {
-			s.Options.Stacks = 0 // It means the same, and the earliest control planes don't know the option.
-		}
-	}
-	if p.Protocol < descriptor.KeptAssets {
-		s.Options.MoveAssets = false // Such a control plane moves the assets in any case.
-		if s.Options.KeepAssets {
-			return draft{}, diag.Diagnostics{{
-				Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane would ignore --use-cdk-bootstrap-assets",
-				Next: upgradeAdvice + ".",
-			}}
-		}
-	}
-	if sub.Command == tasks.Refactor && p.Protocol < descriptor.ConstructMoves {
-		var err error
-		if s.Options.Task, err = olderRefactor(s.Options.Task, p.Protocol); err != nil {
-			return draft{}, err
-		}
-	}
+	s.Commit = sub.Commit
+	s.SourceURL = sub.SourceURL
+	s.ShowPlan = sub.ShowPlan
+	s.Detach = sub.Detach
+	s.Watch = sub.Watch
+	s.Unreviewed = sub.Unreviewed
+
 	for _, stack := range stacks {
 		d := admission.Stack{ID: stack.ID}
 		if !sub.Deploys() || stack.Template == nil {
@@ -232,15 +182,13 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,
 			}
 		}
-		// Set Account even for a destroy, which does not need it. A control plane that still runs Slipway 0.2.0 rejects a request that has
-		// this field, and that is intended. Without the field, it would mistakenly use the state of a stack in its own account.
 		if stack.AccountAssigned && stack.Account != p.Account {
 			s.Account = stack.Account
 		}
 		s.Stacks = append(s.Stacks, d)
 	}
 	d := draft{Submission: s}
-	if p.Protocol >= descriptor.NamedExecutions && len(stacks) > 0 {
+	if len(stacks) > 0 {
 		d.subject = stacks[len(stacks)-1].Name // the stacks before it may only be its dependencies
 	}
 	if !sub.Deploys() {
@@ -368,7 +316,7 @@ func (p *Plane) admit(ctx context.Context, s admission.Submission, subject strin
 		Detail: "run " + s.RunID + " was submitted, and has not been admitted",
 		Next:   "Ask an administrator to run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
 	}}
-	if link := p.Link(s.RunID, s.Command); link != "" {
+	if link := p.Link(s.RunID); link != "" {
 		late[0].Next += " An administrator can look at its execution: " + link
 	}
 	return p.start(ctx, p.Start, x.Name(), input, late, func(ctx context.Context) (bool, error) {

@@ -404,14 +404,19 @@ func TestInvalidStacksAreRefused(t *testing.T) {
 	}
 }
 
-func TestImagesAreRefusedBeforeAnythingIsUploaded(t *testing.T) {
+func TestImagesThatCannotBeBuiltAreRefusedBeforeTheDeployIsSubmitted(t *testing.T) {
 	w := newWorld(t)
 	files := webApp()
 	files["web.assets.json"] = `{"version": "48.0.0", "dockerImages": {"i": {"source": {"directory": "asset.code"}, "destinations": {"d": {"repositoryName": "r", "imageTag": "t"}}}}}`
 	asm := w.synthesized(files)
 	_, err := w.as(ann).Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})
-	if err == nil || !strings.Contains(err.Error(), "container image") || len(w.bucket.Keys()) != 0 {
-		t.Errorf("%v; uploaded: %v", err, w.bucket.Keys())
+	if err == nil || !strings.Contains(err.Error(), "container image") {
+		t.Errorf("got %v, want a refusal of the image", err)
+	}
+	for _, key := range w.bucket.Keys() { // Only the plan that looks for the image may have been sent.
+		if body, _ := w.bucket.Body(key); strings.Contains(key, "/submissions/") && !strings.Contains(string(body), `"command":"plan"`) {
+			t.Errorf("%s was submitted", body)
+		}
 	}
 	// The control plane also rejects a caller who bypasses the command line.
 	x := inboxExecution(w, "web", "app.zip", zipped(t, files))

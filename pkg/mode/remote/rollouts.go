@@ -4,22 +4,18 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
-	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -38,33 +34,12 @@ var _ plane.Rollouts = rollouts{}
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) (err error) {
 	p := r.plane
-	if err := checkStepOptions(o.Flow, option.UnknownInSteps(p.Protocol)); err != nil {
-		return err
-	}
 	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL}
-	if p.Protocol < descriptor.SourceURL {
-		o.Origin.SourceURL = ""
-	}
-	if p.Protocol < descriptor.RolloutSettings {
-		if len(o.Settings) > 0 && p.notice != nil {
-			p.notice("This control plane does not apply the settings of cdk.json to rollouts. `slipway bootstrap` upgrades it.")
-		}
-		o.Origin.Subject = ""
-		o.Settings = nil
-	}
-	if p.Protocol == 0 {
-		o.Origin.Commit = ""
-	}
 	if asm != nil {
 		stacks := spec.Among(asm, o.Targets()...)
 		// This call only checks the assembly. It fails if the assembly contains secret parameter values in plaintext.
 		if err := p.parameters(&draft{}, stacks, run.Submission{}); err != nil {
 			return err
-		}
-		for _, t := range o.Targets() {
-			if err := p.refuseDueMoves(ctx, asm, spec.Among(asm, t), t.Place); err != nil {
-				return err
-			}
 		}
 		var archive *upload.Package
 		if archive, o.Origin.Images, err = r.uploadAssets(ctx, o, asm, stacks); err != nil {
@@ -81,7 +56,7 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 // uploadAssets uploads the assets that any environment of a rollout lacks. Its results are those of Plane.uploadAll.
 func (r rollouts) uploadAssets(ctx context.Context, o *spec.Order, asm *assembly.Assembly, stacks []*assembly.Stack) (*upload.Package, map[string]string, error) {
 	p := r.plane
-	if !p.omitsAssets(stacks) {
+	if !omitsAssets(stacks) {
 		return p.uploadAll(ctx, asm, stacks)
 	}
 	templates, err := upload.GatherTemplates(ctx, asm, nil)
@@ -221,25 +196,4 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 		return err
 	}
 	return receipt.Refusal.Err()
-}
-
-// checkStepOptions refuses a flow or a stage if one of its built-in steps has an option that the control plane does not know. The rollout
-// would otherwise fail at that step, after it has deployed the earlier ones.
-func checkStepOptions(flow any, unknown []string) error {
-	steps, _ := spec.Members(flow)["steps"].([]any)
-	for _, step := range steps {
-		kind, _ := spec.Members(step)["type"].(string)
-		for _, name := range unknown {
-			if _, has := spec.Members(step, "options")[name]; has && strings.HasPrefix(kind, rollout.StacksSteps) {
-				return diag.Diagnostics{{
-					Severity: diag.Error, Code: "control_plane_outdated",
-					Summary: "this control plane does not support the option " + name + " in a step", Next: "Upgrade it with `slipway bootstrap`.",
-				}}
-			}
-		}
-		if err := checkStepOptions(step, unknown); err != nil {
-			return err
-		}
-	}
-	return nil
 }

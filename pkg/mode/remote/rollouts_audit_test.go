@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -198,9 +197,9 @@ func TestARolloutsApprovalIsCopiedAndDoesNotSatisfyARule(t *testing.T) {
 
 func TestAStepsOwnApprovalIsCopiedOnlyIntoItsRun(t *testing.T) {
 	s := newStaging(t)
-	s.must(s.beginNext(descriptor.Protocol, true, guardedStaging))
+	s.must(s.beginNext(true, guardedStaging))
 	s.advanceTo("SUCCEEDED", 1)
-	s.must(s.beginNext(descriptor.Protocol, false, guardedStaging, toProduction))
+	s.must(s.beginNext(false, guardedStaging, toProduction))
 	m := (&pipeline{staging: s}).follow()
 
 	m.decide(spec.Approve)
@@ -271,7 +270,6 @@ func TestOnlyThoseWhoSeeAWaitingRunsStacksAreWarnedOfItsFreeze(t *testing.T) {
 	m := p.merge("next", toProduction)
 	warned := func(who string) bool {
 		caller := p.as(who)
-		caller.Protocol = descriptor.Protocol
 		_, warnings, err := runchanges.Waiting(p.ctx, caller, m.launched[0].RunID)
 		p.must(err)
 		return slices.ContainsFunc(warnings, func(d diag.Diagnostic) bool { return d.Code == codes.ApprovalFrozen })

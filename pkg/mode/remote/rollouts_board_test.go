@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
@@ -51,7 +50,6 @@ func (p *pipeline) mergeHers() *merge {
 func (p *pipeline) caller(who string) *remote.Plane {
 	caller := p.as(who)
 	caller.StartRollout = p.staging
-	caller.Protocol = descriptor.Protocol
 	return caller
 }
 

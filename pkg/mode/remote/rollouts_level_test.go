@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
@@ -17,7 +16,7 @@ import (
 const guardedStaging = `{"type":"com.slipway.steps.deploy","environment":"staging","options":{"requireApproval":"stateful"}}`
 
 // beginNext starts another rollout with the given steps. Its app has a queue if withQueue is true.
-func (s *staging) beginNext(protocol int, withQueue bool, steps ...string) error {
+func (s *staging) beginNext(withQueue bool, steps ...string) error {
 	files := webApp()
 	if withQueue {
 		files["web.template.json"] = strings.Replace(files["web.template.json"], `"Resources": {`, `"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"},`, 1)
@@ -31,7 +30,6 @@ func (s *staging) beginNext(protocol int, withQueue bool, steps ...string) error
 	})
 	p := s.as(ann)
 	p.StartRollout = s
-	p.Protocol = protocol
 	return p.Capabilities().Rollouts.Begin(s.ctx, s.order, spec.Secrets{}, asm)
 }
 
@@ -49,21 +47,13 @@ func (s *staging) nextRun() (execution, runID string) {
 	return next.Execution, next.RunID
 }
 
-func TestALevelIsNotSentToAControlPlaneThatLacksIt(t *testing.T) {
-	s := newStaging(t)
-	s.refused(s.beginNext(6, false, guardedStaging), "does not support the option requireApproval")
-	if s.executionName != "" {
-		t.Errorf("the execution %s was started", s.executionName)
-	}
-}
-
 func TestOnlyAnApproverReleasesAStepThatReachesItsLevel(t *testing.T) {
 	s := newStaging(t)
 	var notices []announce.Notice
 	s.admitter.Engine.Notify = func(_ context.Context, n announce.Notice) { notices = append(notices, n) }
-	s.must(s.beginNext(descriptor.Protocol, true, guardedStaging))
+	s.must(s.beginNext(true, guardedStaging))
 	s.advanceTo("SUCCEEDED", 1)
-	s.must(s.beginNext(descriptor.Protocol, false, guardedStaging))
+	s.must(s.beginNext(false, guardedStaging))
 	s.advanceTo("WAITING", 1)
 	if len(notices) != 1 || len(notices[0].Plans) != 1 || !strings.Contains(notices[0].Plans[0].Summary, "1 to delete") {
 		t.Errorf("the approvers get %+v", notices)
@@ -78,7 +68,7 @@ func TestOnlyAnApproverReleasesAStepThatReachesItsLevel(t *testing.T) {
 
 func TestALevelAppliesToTheCallsOfADriver(t *testing.T) {
 	s := newStaging(t)
-	s.must(s.beginNext(descriptor.Protocol, true, toStaging))
+	s.must(s.beginNext(true, toStaging))
 	s.advanceTo("SUCCEEDED", 1)
 	s.order.Drivers = []rollout.Driver{{Name: "own.star", Source: `
 def _own(step, environment, services, version_set, report):
@@ -87,16 +77,16 @@ def _own(step, environment, services, version_set, report):
 def deploy():
     register("com.example.own", run = _own)
 `}}
-	s.must(s.beginNext(descriptor.Protocol, false, `{"type":"com.example.own"}`))
+	s.must(s.beginNext(false, `{"type":"com.example.own"}`))
 	s.advanceTo("reaches the level stateful", 1)
 }
 
 func TestAStepIsJudgedAgainAfterAnOlderRolloutHasChangedItsStack(t *testing.T) {
 	s := newStaging(t)
-	s.must(s.beginNext(descriptor.Protocol, true, approval, toStaging))
+	s.must(s.beginNext(true, approval, toStaging))
 	s.advanceTo("WAITING", 0)
 	older := *s
-	s.must(s.beginNext(descriptor.Protocol, false, guardedStaging))
+	s.must(s.beginNext(false, guardedStaging))
 	s.execute(s.nextRun()) // This plan only creates resources.
 	older.must(older.approve(boss))
 	older.advanceTo("SUCCEEDED", 1)

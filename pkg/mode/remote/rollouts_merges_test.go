@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
@@ -128,7 +127,6 @@ func (p *pipeline) merge(value string, steps ...string) *merge {
 
 	caller := p.as(ann)
 	caller.StartRollout = p.staging
-	caller.Protocol = descriptor.Protocol
 	p.must(caller.Capabilities().Rollouts.Begin(p.ctx, p.order, spec.Secrets{}, asm))
 	return p.follow()
 }
@@ -193,7 +191,6 @@ func (m *merge) review(verdict string) error {
 		m.Fatalf("rollout %s has no run that waits: %s", m.id, toJSON(m, m.events()))
 	}
 	approver := m.as(boss)
-	approver.Protocol = descriptor.Protocol
 	_, err := approver.Capabilities().Queries.Review(m.ctx, m.launched[0].RunID, "", decision.Decision{Verdict: verdict})
 	return err
 }

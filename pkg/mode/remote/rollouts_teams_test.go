@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
@@ -41,7 +40,6 @@ func TestTheLatestRolloutDependsOnTheCaller(t *testing.T) {
 	for who, want := range map[string]string{ann: anns, boss: anns, mallory: mallorys, bob: ""} {
 		caller := p.as(who)
 		caller.StartRollout = p.staging
-		caller.Protocol = descriptor.Protocol
 
 		got, err := caller.Capabilities().Queries.LatestRollout(p.ctx)
 		p.must(err)

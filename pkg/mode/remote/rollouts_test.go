@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/rollouthost"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
@@ -103,7 +102,6 @@ func (s *staging) rolloutsAs(who string) plane.Rollouts {
 func (s *staging) queries(who string) plane.RolloutQueries {
 	p := s.as(who)
 	p.StartRollout = s
-	p.Protocol = descriptor.Protocol
 	return p.Capabilities().RolloutQueries
 }
 
@@ -305,7 +303,6 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	}
 	review := func(who string) error {
 		p := s.as(who)
-		p.Protocol = descriptor.Protocol
 		_, err := p.Capabilities().Queries.Review(s.ctx, next.RunID, "", decision.Decision{Verdict: decision.Approve})
 		return err
 	}
@@ -318,24 +315,6 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	if wait := waitOfRollout(); wait != nil {
 		t.Errorf("the rollout still shows the wait %+v", wait)
 	}
-}
-
-func TestAFlowWithANewerOptionIsNotSentToAnOlderControlPlane(t *testing.T) {
-	s := newStaging(t, toStaging, `{"type":"com.gitlab.cd.steps.stage","name":"last","steps":[
-		{"type":"com.slipway.steps.deploy","environment":"production","options":{"importExistingResources":true}}]}`)
-	begin := func(protocol int) error {
-		p := s.as(ann)
-		p.StartRollout = s
-		p.Protocol = protocol
-		asm := s.synthesized(webApp())
-		s.order.Stacks = spec.StacksOf(asm)
-		return p.Capabilities().Rollouts.Begin(s.ctx, s.order, spec.Secrets{}, asm)
-	}
-	s.refused(begin(descriptor.OmittedAssets), "does not support the option importExistingResources")
-	if s.executionName != "" {
-		t.Errorf("the execution %s was started", s.executionName)
-	}
-	s.must(begin(descriptor.Protocol))
 }
 
 // opens makes the first invocation of a run's execution, which ends before a wave or a wait.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -16,40 +15,33 @@ const (
 )
 
 func TestTheControlPlaneCleansTheAddressOfARun(t *testing.T) {
-	// A control plane of release 0.6.0 refuses a submission with the key, so it is sent none.
-	for protocol, want := range map[int]string{descriptor.SourceURL: keptSource, descriptor.NamedExecutions: ""} {
-		w := newWorld(t)
-		w.policy(policyOf(`{"principals": ["*"], "stacks": ["*"]}`))
-		caller := w.as(ann)
-		caller.Protocol = protocol
-		asm := w.synthesized(appWithFiles())
-		id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, SourceURL: claimedSource})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if h := w.header(id); h.Result != runlog.ResultSucceeded || h.Audit.SourceURL != want {
-			t.Errorf("with protocol %d the run is %s with the address %q, want %q", protocol, h.Result, h.Audit.SourceURL, want)
-		}
+	w := newWorld(t)
+	w.policy(policyOf(`{"principals": ["*"], "stacks": ["*"]}`))
+	caller := w.as(ann)
+	asm := w.synthesized(appWithFiles())
+	id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, SourceURL: claimedSource})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h := w.header(id); h.Result != runlog.ResultSucceeded || h.Audit.SourceURL != keptSource {
+		t.Errorf("the run is %s with the address %q, want %q", h.Result, h.Audit.SourceURL, keptSource)
 	}
 }
 
 func TestTheRunsOfARolloutKeepItsAddress(t *testing.T) {
-	for protocol, want := range map[int]string{descriptor.SourceURL: keptSource, descriptor.NamedExecutions: ""} {
-		s := newStaging(t, toStaging)
-		s.policy(policyOf(`{"principals": ["*"], "stacks": ["*"], "accounts": ["*"]}`))
-		s.order.Origin.SourceURL = claimedSource
-		asm := s.synthesized(webApp())
-		s.order.Stacks = spec.StacksOf(asm)
-		p := s.as(ann)
-		p.StartRollout = s
-		p.Protocol = protocol
-		s.must(p.Capabilities().Rollouts.Begin(s.ctx, s.order, spec.Secrets{}, asm))
-		_, runID := s.nextRun()
-		req, err := s.plane.Engine.Request(s.ctx, runID)
-		s.must(err)
-		if req.Audit.SourceURL != want {
-			t.Errorf("with protocol %d the run has the address %q, want %q", protocol, req.Audit.SourceURL, want)
-		}
+	s := newStaging(t, toStaging)
+	s.policy(policyOf(`{"principals": ["*"], "stacks": ["*"], "accounts": ["*"]}`))
+	s.order.Origin.SourceURL = claimedSource
+	asm := s.synthesized(webApp())
+	s.order.Stacks = spec.StacksOf(asm)
+	p := s.as(ann)
+	p.StartRollout = s
+	s.must(p.Capabilities().Rollouts.Begin(s.ctx, s.order, spec.Secrets{}, asm))
+	_, runID := s.nextRun()
+	req, err := s.plane.Engine.Request(s.ctx, runID)
+	s.must(err)
+	if req.Audit.SourceURL != keptSource {
+		t.Errorf("the run has the address %q, want %q", req.Audit.SourceURL, keptSource)
 	}
 }
 

@@ -62,7 +62,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 			}
 			continue
 		}
-		if runs, err := running(steady, machine, name, input); waited > maxThrottledWait || !runs && !awscall.Temporary(err) {
+		if runs, err := machine.Running(steady, name, input); waited > maxThrottledWait || !runs && !awscall.Temporary(err) {
 			if ok, _ := done(steady); ok {
 				return nil // The control plane processed the request, and its execution ended, after the previous check.
 			}
@@ -105,16 +105,4 @@ func (p *Plane) notify(message string) {
 	if p.notice != nil {
 		p.notice(message)
 	}
-}
-
-// Prober is a Starter that can tell whether an execution is still running.
-type Prober interface {
-	Running(ctx context.Context, name string, input []byte) (bool, error)
-}
-
-func running(ctx context.Context, machine Starter, name string, input []byte) (bool, error) {
-	if prober, ok := machine.(Prober); ok {
-		return prober.Running(ctx, name, input)
-	}
-	return false, nil
 }

@@ -15,6 +15,8 @@ type silentMachine struct{}
 
 func (silentMachine) StartExecution(context.Context, string, []byte) error { return nil }
 
+func (silentMachine) Running(context.Context, string, []byte) (bool, error) { return false, nil }
+
 func TestAnUnresponsivePlannerIsReportedAfter15SecondsAndCanThenBeLeft(t *testing.T) {
 	for name, c := range map[string]struct{ cancelAt, wantEnd time.Duration }{
 		"an early Ctrl-C waits for the run": {time.Second, 15 * time.Second},

@@ -42,6 +42,7 @@ type world struct {
 	ctx    context.Context
 	plane  *local.Plane
 	bucket *uploadtest.Bucket
+	assets *digestBucket
 	dir    string
 
 	mu sync.Mutex
@@ -70,7 +71,8 @@ func worldIn(t *testing.T, dir string) *world {
 	e := w.plane.Engine
 	desk := &admission.Desk{Engine: e, Bucket: w.bucket, Name: "uploads", Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion}
 	e.Admission = desk
-	publisher := &admission.Publisher{Desk: desk, Bucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}, TempDir: t.TempDir()}
+	w.assets = &digestBucket{LocalBucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}}
+	publisher := &admission.Publisher{Desk: desk, Bucket: w.assets, TempDir: t.TempDir()}
 	e.Uploads = publisher
 	e.AssetPublished = publisher.Published
 	desk.Reports = &admission.Reports{API: w.bucket, Bucket: "uploads", Account: sandbox.DefaultAccount}
@@ -89,6 +91,16 @@ func (w *world) StartExecution(ctx context.Context, name string, input []byte) e
 		return err
 	}
 	return w.plane.WaitExecution(ctx, name)
+}
+
+// Running implements remote.Starter. No execution outlives its start.
+func (*world) Running(context.Context, string, []byte) (bool, error) { return false, nil }
+
+// withoutWait is a remote.Starter that does not wait for the end of an execution.
+type withoutWait struct{ *world }
+
+func (s withoutWait) StartExecution(ctx context.Context, name string, input []byte) error {
+	return s.plane.StartExecution(ctx, name, input)
 }
 
 // as returns the control plane's client for a caller.

@@ -12,13 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// PendingSearch finds a move that a deploy would miss, because the engine won't get the entries or can't apply them. It runs in the client,
+// PendingSearch finds a move that a deploy would miss, because the engine won't get the entries. It runs in the client,
 // and knows only the names of the deployed resources. So it also finds a move that the engine would refuse.
 type PendingSearch struct {
 	// Links are the links whose source or target is in a stack of the deploy.
 	Links []moves.Link
-	// ForResource has the entries that name a resource, and not only a construct or a stack.
-	ForResource map[moves.Entry]bool
 }
 
 // NewPendingSearch returns the search for a deploy of some stacks. home has the account and the region of environment-agnostic stacks.
@@ -31,15 +29,12 @@ func NewPendingSearch(entries []moves.Entry, asm *assembly.Assembly, stacks []*a
 		selected[place(s)] = true
 	}
 	resolution := moves.Resolve(entries, Stacks(asm, asm.Stacks, place), nil)
-	search := PendingSearch{ForResource: map[moves.Entry]bool{}}
+	var search PendingSearch
 	for _, l := range resolution.Links() {
 		stays := l.Expanded && l.Reused != ""
 		if !stays && (selected[l.Source()] || selected[l.Target()]) {
 			search.Links = append(search.Links, l)
 		}
-	}
-	for _, l := range search.Links {
-		search.ForResource[l.Entry] = search.ForResource[l.Entry] || !l.Expanded
 	}
 	return search
 }

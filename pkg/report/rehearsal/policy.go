@@ -27,12 +27,6 @@ const inlineLimit = 10_240
 func Policy(plans []plan.StackView, ofMode ...plan.Need) (iampolicy.Document, diag.Diagnostics) {
 	var warnings diag.Diagnostics
 	for _, v := range plans {
-		if v.Outline == nil || len(v.Outline.Needs) == 0 {
-			return iampolicy.Document{}, diag.Diagnostics{{
-				Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane can't work out a policy",
-				Next: "Upgrade it, or add --direct.",
-			}}
-		}
 		if why := planrisk.Undecided(v); why != "" {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: "policy_incomplete", Stack: v.Stack,

@@ -81,7 +81,7 @@ type Response struct {
 	// Plans and Warnings are empty if the caller may not read all of the plans.
 	Plans    []plan.StackView `json:"plans,omitempty"`
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
-	// Complete is true if the caller's rights have hidden nothing from List or Groups. A control plane of release 0.6.0 never sets it.
+	// Complete is true if the caller's rights have hidden nothing from List or Groups.
 	Complete bool `json:"complete,omitempty"`
 }
 

@@ -19,7 +19,7 @@ func asCaller(w http.ResponseWriter, r *http.Request) {
 	switch target := r.Header.Get("X-Amz-Target"); {
 	case strings.HasSuffix(target, ".GetParameter"):
 		value, _ := json.Marshal(descriptor.Descriptor{
-			Version: 1, Release: "1.0.0", Account: planeAccount, Region: "eu-west-1", StateBucket: "cdkd-state-" + planeAccount, Table: "runs",
+			Version: 1, Protocol: descriptor.Protocol, Release: "1.0.0", Account: planeAccount, Region: "eu-west-1", StateBucket: "cdkd-state-" + planeAccount, Table: "runs",
 			UploadsBucket: "uploads", StateMachine: "arn:aws:states:eu-west-1:" + planeAccount + ":stateMachine:slipway-run", AccountConcurrency: 1000,
 		})
 		fmt.Fprintf(w, `{"Parameter": {"Value": %q}}`, value)

@@ -30,7 +30,7 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 		x.addCheck(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
 		return
 	default:
-		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account, Release: d.Release})
+		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account})
 		found = append(found, policyfile.IAM(x.Config, d.Account).Outdated(ctx, stored.Body)...)
 	}
 	if len(found) == 0 {

@@ -71,8 +71,19 @@ func TestAnExecutionRoleThatCanWriteThePolicyIsReported(t *testing.T) {
 func TestBootstrapIsSuggestedOnlyForANewerCLI(t *testing.T) {
 	for release, says := range map[string]string{"0.4.0": "`slipway bootstrap`", "0.2.0": "Upgrade the command line", "mine": "can't tell"} {
 		x := &checkRun{Patient: Patient{Release: release}}
-		x.release(descriptor.Descriptor{Release: "0.3.0"})
+		x.release(descriptor.Descriptor{Release: "0.3.0", Protocol: descriptor.Protocol})
 		x.only(t, Warning, says)
+	}
+}
+
+func TestAnOutdatedControlPlaneIsReportedWithTheToolThatUpgradesIt(t *testing.T) {
+	for byOtherTool, says := range map[bool]string{false: "`slipway bootstrap`", true: "the tool that has installed it"} {
+		x := &checkRun{Patient: Patient{Release: "mine"}, byOtherTool: byOtherTool}
+
+		x.release(descriptor.Descriptor{Release: "0.11.0", Protocol: descriptor.Protocol - 1})
+
+		x.only(t, Warning, says)
+		x.only(t, Warning, "refuses this control plane")
 	}
 }
 

@@ -17,15 +17,21 @@ import (
 func (x *checkRun) release(d descriptor.Descriptor) {
 	const name = "release"
 	detail := "the control plane is " + d.Release + ", the command line " + x.Release
+	outdated := d.CheckProtocol() != nil
+	if outdated {
+		detail += ", which refuses this control plane in all commands but bootstrap, doctor and cancel"
+	}
+
+	planeIsOlder := outdated || version.Older(d.Release, x.Release)
 	switch {
+	case planeIsOlder && x.byOtherTool:
+		x.addCheck(name, Warning, detail, "Upgrade the control plane with the tool that has installed it, such as `sam deploy` after `make synth`.")
+	case planeIsOlder:
+		x.addCheck(name, Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
 	case d.Release == x.Release:
 		x.addCheck(name, OK, "control plane and command line are "+x.Release, "")
 	case version.Older(x.Release, d.Release):
 		x.addCheck(name, Warning, detail, "Upgrade the command line to "+d.Release+".")
-	case version.Older(d.Release, x.Release) && x.byOtherTool:
-		x.addCheck(name, Warning, detail, "Upgrade the control plane with the tool that has installed it, such as `sam deploy` after `make synth`.")
-	case version.Older(d.Release, x.Release):
-		x.addCheck(name, Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
 	default:
 		x.addCheck(name, Warning, detail, "Slipway can't tell which is newer. Upgrade the older one.")
 	}

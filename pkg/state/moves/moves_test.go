@@ -150,11 +150,11 @@ func TestAWriterNamesAStackOutsideTheAppExactlyUnlessItIsInTheGroup(t *testing.T
 	to := app[0].Resources[0]
 	from := Resource{Stack: "Prod-Old", LogicalID: "A", Path: "Prod/Old/A"}
 	for want, group := range map[string][]runlog.StackRef{"[Old/A to New/B Prod-Old/A to Prod-New/B]": nil, "[Old/A to New/B]": {{Name: "Prod-Old"}}} {
-		if got, err := NewWriter(app, group).Entries(from, to); err != nil || fmt.Sprint(got) != want {
+		if got, err := NewWriter(app, group).Spell(Pair{from, to}.Closest(), "Prod/Old"); err != nil || fmt.Sprint(got) != want {
 			t.Errorf("got %v (%v), want %s", got, err, want)
 		}
 	}
-	if got, err := NewWriter(app, nil).Entries(Resource{Stack: "Old", LogicalID: "A", Path: "Old/A"}, to); err == nil {
+	if got, err := NewWriter(app, nil).Spell(Pair{Resource{Stack: "Old", LogicalID: "A", Path: "Old/A"}, to}.Closest(), "Old"); err == nil {
 		t.Errorf("a move into a Stage has the entries %v, want an error", got)
 	}
 }

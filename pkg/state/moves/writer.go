@@ -12,35 +12,20 @@ import (
 
 // Writer turns the moves of one environment into entries that serve all of them.
 type Writer struct {
-	stacks    map[string][]Stack
-	resources map[string]Resource
-	inGroup   map[string]bool
+	stacks  map[string][]Stack
+	inGroup map[string]bool
 }
 
 // NewWriter returns the writer for an app. group has the stacks of the app's group.
 func NewWriter(app []Stack, group []runlog.StackRef) Writer {
-	w := Writer{stacks: map[string][]Stack{}, resources: map[string]Resource{}, inGroup: map[string]bool{}}
+	w := Writer{stacks: map[string][]Stack{}, inGroup: map[string]bool{}}
 	for _, s := range app {
 		w.stacks[s.Name] = append(w.stacks[s.Name], s)
-		for _, r := range s.Resources {
-			w.resources[r.String()] = r
-		}
 	}
 	for _, s := range group {
 		w.inGroup[s.Name] = true
 	}
 	return w
-}
-
-// Entries returns the entries for the move of one deployed resource to one of the app, in the kind that release 0.6.0 reads. It returns
-// none unless MovesByEntry holds. The error is a diag.Diagnostics.
-func (w Writer) Entries(from, to Resource) ([]Entry, error) {
-	to, declared := w.resources[to.String()]
-	if !declared || !MovesByEntry(to) {
-		return nil, nil
-	}
-	stackPath, _, _ := from.SplitPath()
-	return w.Spell(Pair{from, to}.Closest(), stackPath)
 }
 
 // Spell returns the entries for a span. stackPath is the construct path of its source stack, or "" if that is not known. The error is a
