@@ -305,6 +305,9 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 		if err := in.readBefore(ctx, states); err != nil {
 			return err
 		}
+		if err := in.checkOpenRuns(ctx, cfg); err != nil {
+			return err
+		}
 		if err := in.keepNoRole(ctx, states); err != nil {
 			return err
 		}
@@ -373,7 +376,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 			return err
 		}
 		in.warnOfUnfinishedWork(ctx, cfg, b.plane, in.name)
-	} else if err := in.uploadCode(ctx, cfg, states); err != nil {
+	} else if err := in.uploadCode(ctx, cfg); err != nil {
 		return err
 	}
 	if err := in.install(ctx, b); err != nil || f.change.DryRun {

@@ -3,12 +3,15 @@
 package command
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
@@ -27,42 +30,37 @@ func (in *installation) codeBucket() storage.Bucket {
 }
 
 // uploadCode uploads the code of the functions, and makes the control plane's stack refer to it. A dry run uploads nothing.
-func (in *installation) uploadCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
-	own := in.codeBucket().Name
-	err := in.prepareBucket(ctx, cfg, in.codeBucket())
-	if err == nil {
-		err = in.uploadCodeTo(ctx, cfg, own)
+func (in *installation) uploadCode(ctx context.Context, cfg aws.Config) error {
+	bucket := in.codeBucket()
+	if err := in.prepareBucket(ctx, cfg, bucket); err != nil {
+		action := "s3:CreateBucket"
+		if call, ok := errors.AsType[*smithy.OperationError](err); ok && call.OperationName == "HeadBucket" {
+			action = "s3:ListBucket"
+		}
+		return explainCodeBucket(bucket.Name, action, err)
 	}
-	shared := in.sharedBucketAfter(ctx, states, err)
-	if shared == "" {
-		return err
-	}
-	in.streams.Diagnostics(diag.Diagnostics{{
-		Severity: diag.Warning, Code: "code_bucket_denied", Detail: err.Error(),
-		Summary: "the control plane's code goes to the asset bucket " + shared + ", which execution roles may write",
-		Next:    "Allow s3:CreateBucket, s3:ListBucket and s3:PutObject on bucket " + own + ", and repeat the command.",
-	}})
-	return in.uploadCodeTo(ctx, cfg, shared)
-}
 
-// sharedBucketAfter returns the region's asset bucket if err says that the code bucket is denied, and otherwise "". Release 0.5.0 kept
-// the code there, so an administrator's role may allow no other bucket.
-func (in *installation) sharedBucketAfter(ctx context.Context, states *state.Store, err error) string {
-	if awscall.Status(err) != http.StatusForbidden {
-		return ""
-	}
-	shared, _ := bootstrap.MarkedBucket(ctx, states.Objects, in.region) // without it, the caller reports the denial
-	return shared
-}
-
-func (in *installation) uploadCodeTo(ctx context.Context, cfg aws.Config, bucket string) error {
 	var to asset.Bucket
 	if !in.f.change.DryRun {
 		to = (&accounts.Accounts{Base: cfg, Own: in.account, Clock: in.clock, Direct: true}).AssetBuckets()
-		in.streams.Notice("Uploading the code of the functions to bucket %s.", bucket)
+		in.streams.Notice("Uploading the code of the functions to bucket %s.", bucket.Name)
 	}
-	bootstrap.Redirect(in.asm.Stacks[0], bucket)
-	return planecode.Upload(ctx, in.asm.Stacks[0], in.name, asset.Env{Account: in.account, Region: in.region}, to)
+	bootstrap.Redirect(in.asm.Stacks[0], bucket.Name)
+	err := planecode.Upload(ctx, in.asm.Stacks[0], in.name, asset.Env{Account: in.account, Region: in.region}, to)
+	return explainCodeBucket(bucket.Name, "s3:PutObject", err)
+}
+
+// explainCodeBucket turns a denial on the code bucket into advice, and returns any other error unchanged. action is the one that the
+// request needs. S3 does not always name it.
+func explainCodeBucket(bucket, action string, err error) error {
+	if awscall.Status(err) != http.StatusForbidden {
+		return err
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "code_bucket_denied", Detail: err.Error(),
+		Summary: "the control plane's code can't be stored, because " + cmp.Or(awscall.DeniedAction(err.Error()), action) + " is denied on bucket " + bucket,
+		Next:    "Allow s3:CreateBucket, s3:ListBucket, s3:PutObject and s3:GetObject on that bucket and its objects, and repeat the command.",
+	}}
 }
 
 // verifyCode returns an error for each function that does not run its archive. Until an upgrade has changed the execution role, that
@@ -97,7 +95,7 @@ func (in *installation) removeCode(ctx context.Context, cfg aws.Config, states *
 	if len(others) > 0 {
 		in.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", bucket.Name, in.region, strings.Join(others, ", "))
 	}
-	if in.sharedBucketAfter(ctx, states, err) != "" {
+	if awscall.Status(err) == http.StatusForbidden {
 		in.streams.Notice("Bucket %s is kept if it exists, because s3:ListBucket, s3:DeleteObject or s3:DeleteBucket is denied.", bucket.Name)
 		return nil
 	}

@@ -6,12 +6,17 @@ import (
 	"cmp"
 	"context"
 	"strconv"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	built "github.com/slipway-cdk/slipway/pkg/lib/version"
+	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -40,6 +45,40 @@ func (in *installation) checkDowngrade() error {
 	d.Next = ""
 	in.streams.Diagnostics(diag.Diagnostics{d})
 	return nil
+}
+
+// checkOpenRuns refuses to upgrade a control plane of release 0.2.0 or earlier while it has open runs. An execution keeps the definition of
+// its state machine, and the functions no longer accept the requests of those definitions.
+func (in *installation) checkOpenRuns(ctx context.Context, cfg aws.Config) error {
+	d, installed := in.before.Descriptor(in.name)
+	if in.f.Destroy || !installed || d.Protocol > 0 {
+		return nil
+	}
+	return refuseOpenRuns(ctx, remote.Connect(cfg, d, "").Log(), d.Release)
+}
+
+// refuseOpenRuns returns an error unless the run log of a control plane is known to have no open run.
+func refuseOpenRuns(ctx context.Context, log runlog.Store, release string) error {
+	summary := "a control plane of release " + release + " can be upgraded only while no run is open"
+
+	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
+	switch {
+	case awscall.Code(err) == "ResourceNotFoundException":
+		return nil // The table is lost, and this command recreates it.
+	case err != nil:
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "unfinished_work_unchecked", Summary: summary, Detail: "its runs could not be listed: " + err.Error(),
+			Next: "Allow dynamodb:Query and dynamodb:BatchGetItem on its table and the table's indexes, and repeat the command.",
+		}}
+	case len(open) == 0:
+		return nil
+	}
+
+	commands := collections.SortUnique(collections.Map(open, func(h runlog.Header) string { return h.Root }))
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "runs_open", Summary: summary, Detail: "the new release could not finish " + strings.Join(commands, ", "),
+		Next: "Wait for them, or end them with `slipway cancel RUN`. Then repeat the command.",
+	}}
 }
 
 // fitConcurrency reads the account's Lambda concurrency limit and passes it to the control plane's stack as a parameter. It does nothing if

@@ -43,6 +43,17 @@ func ReadInstalled(ctx context.Context, states *state.Store, name, region string
 	return s, err
 }
 
+// Descriptor returns the descriptor that the stack of the named control plane has stored in SSM. ok is false if it has no valid one.
+func (s Installed) Descriptor(plane string) (_ Descriptor, ok bool) {
+	for _, r := range s.Resources {
+		if value, isText := r.Properties["Value"].(string); isText && r.Properties["Name"] == Parameter(plane) {
+			d, err := Parse([]byte(value))
+			return d, err == nil
+		}
+	}
+	return Descriptor{}, false
+}
+
 // Architecture returns the architecture of the installed functions in Lambda's spelling, or "" if there are none.
 func (s Installed) Architecture() string {
 	for _, id := range slices.Sorted(maps.Keys(s.Resources)) {

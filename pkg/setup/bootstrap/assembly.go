@@ -2,7 +2,6 @@ package bootstrap
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -10,9 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // stackName is the name of the control plane's stack in the cloud assembly that ships with Slipway.
@@ -84,12 +81,4 @@ func Redirect(s *assembly.Stack, bucket string) {
 			s.Assets[i].Destinations[j].AssumeRoleARN = ""
 		}
 	}
-}
-
-// MarkedBucket returns the name of a region's asset bucket, or "" if none is recorded. It reads the name from a marker file in the state
-// bucket. The bootstrap command of cdkd (another CDK deploy tool) writes that file. MarkedBucket never creates the file, because programs
-// that find it assume that an ECR repository exists too.
-func MarkedBucket(ctx context.Context, objects objectstore.Store, region string) (string, error) {
-	storage, err := assetstore.Read(ctx, objects, region)
-	return storage.Bucket, err
 }

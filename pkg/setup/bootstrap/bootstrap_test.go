@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/setup/prices"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -144,8 +145,8 @@ func TestACustomPolicyIsNotOverwritten(t *testing.T) {
 
 func TestTheMarkerOfCdkdNamesTheBucketForAssets(t *testing.T) {
 	b := &memory.Objects{}
-	if name, err := MarkedBucket(t.Context(), b, "eu-west-1"); err != nil || name != "" {
-		t.Errorf("MarkedBucket = %q, %v; want no bucket and no error", name, err)
+	if marked, err := assetstore.Read(t.Context(), b, "eu-west-1"); err != nil || marked.Bucket != "" {
+		t.Errorf("got %q, %v; want no bucket and no error", marked.Bucket, err)
 	}
 	for body, want := range map[string]string{
 		`{"assetBucket":"a","containerRepo":"r","assetSupportVersion":1,"createdAt":"2026-01-01T00:00:00Z"}`: "a",
@@ -156,8 +157,8 @@ func TestTheMarkerOfCdkdNamesTheBucketForAssets(t *testing.T) {
 		if _, err := b.Put(t.Context(), "cdkd-bootstrap/eu-west-1.json", []byte(body), objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
-		if name, err := MarkedBucket(t.Context(), b, "eu-west-1"); name != want || (err == nil) != (want != "") {
-			t.Errorf("marker %s: got %q, %v; want %q, with an error only if that is empty", body, name, err, want)
+		if marked, err := assetstore.Read(t.Context(), b, "eu-west-1"); marked.Bucket != want || (err == nil) != (want != "") {
+			t.Errorf("marker %s: got %q, %v; want %q, with an error only if that is empty", body, marked.Bucket, err, want)
 		}
 	}
 }

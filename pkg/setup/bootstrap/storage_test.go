@@ -84,7 +84,7 @@ func TestAssetStorageIsCreatedOnceAndItsMarkerIsWrittenLast(t *testing.T) {
 	if aw.repositories != 2 {
 		t.Error("a deleted repository is not recreated")
 	}
-	if name, err := MarkedBucket(t.Context(), objects, "eu-west-1"); err != nil || name != want.Bucket {
-		t.Errorf("the marker names %s: %v", name, err)
+	if marked, err := assetstore.Read(t.Context(), objects, "eu-west-1"); err != nil || marked.Bucket != want.Bucket {
+		t.Errorf("the marker names %s: %v", marked.Bucket, err)
 	}
 }
