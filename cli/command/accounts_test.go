@@ -173,8 +173,8 @@ func TestADirectRolloutKeepsTheRolesThatItWasStartedWith(t *testing.T) {
 		{"type": "com.gitlab.cd.steps.approval"},
 		{"type": "com.slipway.steps.deploy", "environment": "staging"}, {"type": "com.slipway.steps.deploy", "environment": "prod"}]}`)
 	o.run(exitDone, "rollout run flow.json --environments environments.json --until-approval --direct -r "+stagingRole)
-	o.run(exitDone, "rollout approve latest --direct")
-	o.run(exitDone, "rollout watch latest --direct")
+	o.run(exitDone, "runs approve latest --direct")
+	o.run(exitDone, "runs watch latest --direct")
 	o.hasResourcesIn(staging, production)
 }
 

@@ -19,14 +19,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// newCancel returns the command for both `slipway cancel` and `slipway runs cancel`.
-func newCancel(inv *invocation, name string) *cobra.Command {
+func newCancel(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "cancel RUN",
+		Use:   "cancel RUN|ROLLOUT",
 		Short: "Stop a run or a rollout",
 		Long: `Cancel stops a run, usually within seconds. The run finishes its writes, stops a rolling update or a canary, and
 leaves the resources that are not stable yet as unfinished. Nothing is rolled back: deploy again to continue, or use
-"slipway rollback" to revert. A cancelled rollout reports its step and stage as failed.
+"slipway rollback" to revert. A cancelled rollout cancels its current runs, and reports its step and stage as failed.
 
 The run still waits for deletes, for the handlers of custom resources, and for requests to Cloud Control or
 CloudFormation. "slipway runs watch" shows those waits and the result, and "slipway force-unlock" gives them up,
@@ -35,11 +34,14 @@ whose process has ended.
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run. Cancelling a deployment
 cancels the runs of all its stacks. Cancelling a stack's run does not stop the other stacks of its deployment, so
-the output then has the command that does.`,
-		Example: `  slipway ` + name + ` 20261129T213124236Z-9d519276 --local
+the output then has the command that does.
+
+` + subjectHelp + `
+"latest" is the newest run or rollout that has not ended.`,
+		Example: `  slipway cancel 20261129T213124236Z-9d519276 --local
 
   # The current run of a stack
-  slipway ` + name + ` guestbook-web --local`,
+  slipway cancel guestbook-web --local`,
 		Args:              oneArgument("a RUN"),
 		ValidArgsFunction: completeRuns(inv),
 		RunE:              func(cmd *cobra.Command, args []string) error { return runCancel(cmd.Context(), inv, args) },
@@ -54,7 +56,16 @@ func runCancel(ctx context.Context, inv *invocation, args []string) (err error) 
 		return err
 	}
 	defer b.close(&err)
-	h, err := b.findRun(ctx, args[0])
+
+	s, err := b.findSubject(ctx, args[0], latestInProgress.find)
+	if err != nil {
+		return err
+	}
+	if s.rollout != nil {
+		return cancelRollout(ctx, b, s.rollout)
+	}
+
+	h, err := b.findRun(ctx, s.run)
 	if err != nil {
 		return recoverIfNoRun(ctx, b.plane, err)
 	}

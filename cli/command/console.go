@@ -69,7 +69,7 @@ func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []st
 	if len(args) > 0 && spec.ValidID(args[0]) {
 		runID = args[0]
 	} else if len(args) > 0 {
-		if runID, err = runToDiagnose(ctx, b, args); err != nil {
+		if runID, err = runToDiagnose(ctx, b, args[0]); err != nil {
 			return err
 		}
 	}

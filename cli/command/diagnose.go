@@ -2,6 +2,8 @@ package command
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"slices"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -24,7 +27,7 @@ import (
 func newDiagnose(inv *invocation) *cobra.Command {
 	var share string
 	cmd := &cobra.Command{
-		Use:   "diagnose [RUN]",
+		Use:   "diagnose [RUN|ROLLOUT]",
 		Short: "Explain why a run failed, and what to do",
 		Long: `Diagnose shows the root cause of a failed run: the construct, the line of the app that creates it, the error from AWS,
 the last requests, and the next command to run. For every operation of the run, use "slipway runs show" or "slipway events".
@@ -33,6 +36,9 @@ the decoded message of an EC2 authorization failure. Diagnose changes nothing, a
 
 RUN is a run ID, a prefix or suffix of one, a stack, or the name or ARN of a Step Functions execution. The default is
 your latest deploy, destroy, rollback or failed run, or somebody else's if you have none.
+
+` + subjectHelp + `
+For a rollout, diagnose explains the first of its runs that failed. "latest" is the newest run or rollout.
 
 Source lines come from the CDK. It records them for TypeScript and JavaScript (older versions need CDK_DEBUG=true),
 and for Python (set JSII_HOST_STACK_TRACES=1 if a script of yours starts Python). It records none for Go.`,
@@ -56,7 +62,7 @@ func runDiagnose(ctx context.Context, inv *invocation, args []string, share stri
 		return err
 	}
 	defer b.close(&err)
-	id, err := runToDiagnose(ctx, b, args)
+	id, err := subjectToDiagnose(ctx, b, args)
 	if err != nil {
 		return err
 	}
@@ -149,12 +155,62 @@ func (b *backend) pauseForLogs() diagnosis.Pause {
 	})
 }
 
-// runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
-func runToDiagnose(ctx context.Context, b *backend, args []string) (string, error) {
+// subjectToDiagnose resolves the optional argument of the diagnose command to a run ID.
+func subjectToDiagnose(ctx context.Context, b *backend, args []string) (string, error) {
 	if len(args) == 0 {
 		return b.selector.Scope.LatestToDiagnose(ctx, b.plane.Log(), b.plane.Capabilities().Principal, caller(b.getenv))
 	}
-	return byRunOrStack(ctx, b, args[0], func(s locate.Scope, word string) (string, error) {
+
+	s, err := b.findSubject(ctx, args[0], latestToDiagnose.find)
+	if err != nil {
+		return "", err
+	}
+	if s.rollout != nil {
+		return failedRunOf(ctx, b, s.rollout)
+	}
+	return runToDiagnose(ctx, b, s.run)
+}
+
+// failedRunOf returns the first run of a rollout that failed, because the later ones only revert it. If none has failed, it returns the
+// last run.
+func failedRunOf(ctx context.Context, b *backend, r *views.RolloutDocument) (string, error) {
+	next := "`slipway runs show " + r.ID + "` shows the rollout's status, and the cause if it has failed."
+
+	var last string
+	for _, id := range runsOfRollout(r) {
+		h, err := b.plane.Log().Header(ctx, id)
+		if errors.Is(err, runlog.ErrNotFound) { // The run has expired, or is not created yet.
+			continue
+		}
+		if err != nil {
+			return "", fmt.Errorf("reading the header of run %s: %w", id, err)
+		}
+		if h.Result == runlog.ResultFailed && !h.Cancelled() {
+			return id, nil
+		}
+		last = id
+	}
+
+	if last == "" {
+		return "", refusal("run_not_found", "rollout "+r.ID+" has no run to diagnose", next)
+	}
+	b.streams.Notice("No run of rollout %s has an error, so this is its last run. %s", r.ID, next)
+	return last, nil
+}
+
+// runsOfRollout returns the IDs of the runs that a rollout has started, oldest first.
+func runsOfRollout(r *views.RolloutDocument) (ids []string) {
+	for _, e := range r.Events {
+		if e.Type == eventlog.RunStarted {
+			ids = append(ids, e.Run)
+		}
+	}
+	return ids
+}
+
+// runToDiagnose resolves the argument of the diagnose or console command to a run ID.
+func runToDiagnose(ctx context.Context, b *backend, word string) (string, error) {
+	return byRunOrStack(ctx, b, word, func(s locate.Scope, word string) (string, error) {
 		return s.RunToDiagnose(ctx, locate.WithUnbegun(b.plane, b.plane.Log()), word)
 	})
 }

@@ -25,7 +25,8 @@ const flagsPageHead = `<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/comma
 # Commands and flags
 
 This page is generated from the program's help. See also [Selecting stacks and resources](selection.md) and [Settings](settings.md).
-` + "`RUN` is the ID of a run, or a stack, which means its current or latest run.\n" +
+` + "`RUN` is the ID of a run, or a stack, which means its current or latest run. `ROLLOUT` is the ID of a rollout, or its last digits. " +
+	"A command that takes a `ROLLOUT` also takes [`latest`](selection.md#runs-and-rollouts).\n" +
 	"A flag with `…` can be repeated. A duration looks like `45s`, `10m` or `1d12h`. `ls` is short for `list`. Every command that prints something takes `--json`.\n"
 
 func TestInRepoTheManualListsCommandsAndFlags(t *testing.T) {
@@ -130,7 +131,7 @@ func unlistedTables(root *cobra.Command) string {
 	for _, f := range flags {
 		text += flagCells(f.flag) + strings.Join(f.commands, ", ") + "|\n"
 	}
-	return text + "\nThese commands work too. Those of `rollout` also accept `latest`, or the end of an ID.\n\n|Command|Note|\n|-|-|\n" + commands.String()
+	return text + "\nThis command works too.\n\n|Command|Note|\n|-|-|\n" + commands.String()
 }
 
 func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
-	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
 func newRollout(inv *invocation) *cobra.Command {
@@ -22,17 +21,15 @@ func newRollout(inv *invocation) *cobra.Command {
 		Long: `A rollout deploys one version of an app to several environments. A flow file defines its stages, steps and approvals.
 Steps that deploy stacks are built in, and Starlark drivers add others. For a single environment, use "slipway deploy".
 
-To look at a rollout, follow it, decide its approval or stop it, give its whole ID to "slipway runs show", "runs watch",
-"runs approve", "runs reject" or "slipway cancel". "rollout retry" also takes the last digits of an ID, or "latest". On a
-control plane, that is the newest rollout of your role or of the stacks that your admission rules cover.`,
+To look at a rollout, follow it, decide its approval or stop it, use "slipway runs show", "runs watch", "runs approve",
+"runs reject" or "slipway cancel". These commands and "rollout retry" take a rollout's ID, its last digits, or "latest". On
+a control plane, "latest" is the newest rollout of your role or of the stacks that your admission rules cover.`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
   slipway rollout list --local`,
 	}
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newRolloutValidate(inv), newRolloutAssemble(inv), newRolloutRun(inv), newRolloutRetry(inv), newRolloutRevert(inv),
-		newRolloutList(inv), newRolloutShow(inv), newRolloutWatch(inv), newRolloutCancel(inv),
-		newRolloutDecide(inv, spec.Approve, "Approve a rollout that is waiting for approval"),
-		newRolloutDecide(inv, spec.Reject, "Reject a rollout that is waiting for approval"))
+		newRolloutList(inv))
 	return cmd
 }
 
@@ -50,20 +47,16 @@ func (b *backend) rollouts() rolloutClient {
 	return rolloutClient{plane: b.plane, streams: b.streams, clock: b.clock, reports: &b.reports, json: b.json}
 }
 
-// takesRollout configures cmd to take a rollout as its argument.
-func takesRollout(cmd *cobra.Command) *cobra.Command {
-	cmd.Args = oneArgument("a ROLLOUT")
-	cmd.ValidArgsFunction = cobra.NoFileCompletions
-	jsonFlag(cmd, new(bool), "print one JSON document")
-	return cmd
-}
-
 // load reads the rollout that word, a command-line argument, identifies.
 func (rc rolloutClient) load(ctx context.Context, word string) (*views.RolloutDocument, error) {
 	id, err := findRollout(ctx, rc.plane, word)
 	if err != nil {
 		return nil, err
 	}
+	return rc.read(ctx, id)
+}
+
+func (rc rolloutClient) read(ctx context.Context, id string) (*views.RolloutDocument, error) {
 	r := views.NewRolloutDocument(id)
 	return r, rc.readNewRolloutEvents(ctx, r)
 }
@@ -74,7 +67,11 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 		return "", fmt.Errorf("listing the rollouts: %w", err)
 	}
 	if word == "latest" && len(ids) > 0 {
-		return latestRollout(ctx, p, ids)
+		id, err := latestRollout(ctx, p, ids)
+		if id == "" && err == nil {
+			err = refusal("rollout_not_found", "none of the apps that your admission rules cover has a rollout", "`slipway rollout list` shows all rollouts.")
+		}
+		return id, err
 	}
 	switch ids = slices.DeleteFunc(ids, func(id string) bool { return word == "" || !strings.HasSuffix(id, word) }); len(ids) {
 	case 0:
@@ -82,11 +79,11 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 	case 1:
 		return ids[0], nil
 	}
-	return "", refusal("ambiguous_run", fmt.Sprintf("%d rollouts end with %s", len(ids), word), "Give more digits; `slipway rollout list` shows them.")
+	return "", ambiguousID(word, "rollouts", ids)
 }
 
 // latestRollout returns the rollout that "latest" means. ids lists all rollouts, newest first. On a control plane it is the newest one that
-// the caller's role has started, or that has one of the caller's stacks.
+// the caller's role has started, or that has one of the caller's stacks. It is "" if there is no such rollout.
 func latestRollout(ctx context.Context, p Plane, ids []string) (string, error) {
 	c := p.Capabilities()
 	if c.Queries == nil {
@@ -106,9 +103,6 @@ func latestRollout(ctx context.Context, p Plane, ids []string) (string, error) {
 
 	if own != "" && (covered == "" || slices.Index(ids, own) < slices.Index(ids, covered)) {
 		return own, nil
-	}
-	if covered == "" {
-		return "", refusal("rollout_not_found", "none of the apps that your admission rules cover has a rollout", "`slipway rollout list` shows all rollouts.")
 	}
 	return covered, nil
 }

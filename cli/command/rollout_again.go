@@ -32,14 +32,17 @@ The retry is as old as the failed rollout, so it fails as stale if something new
 
   # Overwrite what was deployed after the failed rollout began
   slipway rollout retry 261226040701878845 --allow-stale`,
-		RunE: func(cmd *cobra.Command, args []string) error { return runRolloutRetry(cmd.Context(), inv, f, args) },
+		Args:              oneArgument("a ROLLOUT"),
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRolloutRetry(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.AllowStale, "allow-stale", false, "overwrite what was deployed after the failed rollout began")
 		f.registerReceiver(fs)
 	})
 	f.registerWaiting(cmd)
-	return takesRollout(cmd)
+	jsonFlag(cmd, new(bool), "print one JSON document")
+	return cmd
 }
 
 func runRolloutRetry(ctx context.Context, inv *invocation, f *rolloutRetryFlags, args []string) (err error) {

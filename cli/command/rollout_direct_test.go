@@ -81,9 +81,9 @@ func (u *upgrade) publishedCode(region string) (body []byte) {
 func TestAnotherMachineFinishesADirectRollout(t *testing.T) {
 	u := startStagedRollout(t)
 	u.newJob()
-	u.run("rollout show latest", "production", "1 to create")
-	u.run("rollout approve latest")
-	u.run("rollout watch latest", "SUCCEEDED")
+	u.run("runs show latest", "production", "1 to create")
+	u.run("runs approve latest")
+	u.run("runs watch latest", "SUCCEEDED")
 	u.background.Wait()
 	u.wantResource(fakeaws.Account + " eu-central-1 web second")
 
@@ -104,16 +104,16 @@ func TestAnotherMachineRejectsADirectRolloutAndAThirdRetriesIt(t *testing.T) {
 	u := startStagedRollout(t)
 	u.newJob()
 	u.backgroundExit = exitFailed
-	u.run("rollout reject latest")
-	if code, stdout, stderr := u.try("rollout watch latest"); code != exitFailed || len(u.resources()) != 1 || len(u.publishedCode("eu-central-1")) > 0 {
+	u.run("runs reject latest")
+	if code, stdout, stderr := u.try("runs watch latest"); code != exitFailed || len(u.resources()) != 1 || len(u.publishedCode("eu-central-1")) > 0 {
 		t.Fatalf("the rollout exited with %d, and has left %q:\n%s%s", code, u.resources(), stdout, stderr)
 	}
 
 	u.newJob()
 	u.backgroundExit = exitDone
 	u.run("rollout retry latest --until-approval")
-	u.run("rollout approve latest")
-	u.run("rollout watch latest", "SUCCEEDED")
+	u.run("runs approve latest")
+	u.run("runs watch latest", "SUCCEEDED")
 	u.background.Wait()
 	u.wantResource(fakeaws.Account + " eu-central-1 web second")
 }
@@ -144,8 +144,8 @@ func TestADirectRolloutNeedsTheKeyOnlyForSecrets(t *testing.T) {
 	u.check(os.WriteFile("app/web.json", []byte("{"+resources), 0o600))
 	u.run(runStaged)
 	u.newJob()
-	u.run("rollout approve latest")
-	u.run("rollout watch latest", "SUCCEEDED")
+	u.run("runs approve latest")
+	u.run("runs watch latest", "SUCCEEDED")
 	u.background.Wait()
 	u.wantResource(fakeaws.Account + " eu-central-1 web")
 }

@@ -127,34 +127,14 @@ func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventl
 	return list, reading.Wait()
 }
 
-func newRolloutShow(inv *invocation) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "show ROLLOUT",
-		Short: "Show the events and the status of a rollout",
-		Long: `Show prints the events of a rollout, with its runs and decisions, and what it is waiting for. For an approval, it
-prints the plans of the steps that the approval releases. To follow it until it ends, use "slipway runs watch".`,
-		Example: `  slipway rollout show latest --json --local`,
-		RunE:    func(cmd *cobra.Command, args []string) error { return runRolloutShow(cmd.Context(), inv, args) },
-	}
-	return takesRollout(cmd)
-}
-
-func runRolloutShow(ctx context.Context, inv *invocation, args []string) (err error) {
-	b, err := inv.connect(ctx)
-	if err != nil {
+// show prints a rollout's events, what it is waiting for, and the plans that an approval would release.
+func (rc rolloutClient) show(ctx context.Context, r *views.RolloutDocument) error {
+	if err := errors.Join(notePaused(ctx, rc.plane, r), noteRunWait(ctx, rc.plane, r)); err != nil {
 		return err
 	}
-	defer b.close(&err)
-	r, err := b.rollouts().load(ctx, args[0])
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(notePaused(ctx, b.plane, r), noteRunWait(ctx, b.plane, r)); err != nil {
-		return err
-	}
-	b.rollouts().offerPlans(ctx, r)
-	b.rollouts().noteFreeze(ctx, r)
-	return inv.streams.Rollout(r, inv.json)
+	rc.offerPlans(ctx, r)
+	rc.noteFreeze(ctx, r)
+	return rc.streams.Rollout(r, rc.json)
 }
 
 // noteFreeze replaces the advice to approve a rollout's run if a freeze would refuse that approval. Showing a rollout needs no admission

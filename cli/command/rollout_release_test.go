@@ -49,7 +49,7 @@ func (e *example) release(p *local.Plane, most int, draw func(time.Duration) tim
 	ctx := e.Context()
 	args := []string{"rollout", "run", "flow.yaml", "--environments", "places.yaml", "--app", "app"}
 	r = &views.RolloutDocument{}
-	for life := 50 * time.Millisecond; !r.Over(); args = []string{"rollout", "watch", "latest"} {
+	for life := 50 * time.Millisecond; !r.Over(); args = []string{"runs", "watch", "latest"} {
 		cmd := e.slipway(append(args, "--until-approval")...)
 		if kills >= most {
 			_ = cmd.Run() // the caller checks the result
@@ -117,8 +117,8 @@ func TestAnOlderRolloutIsStaleEvenIfTheNewerOneHasChangedNothing(t *testing.T) {
 	older := e.document("rollout", "run", "later.yaml", "--app", "app", "--until-approval")
 	e.edit("app/data.json", `"two"`, `"one"`)
 	newer := e.document("rollout", "run", "now.yaml", "--app", "app")
-	e.document("rollout", "approve", older.ID)
-	if f := e.document("rollout", "watch", older.ID).Failure; f == nil || !strings.Contains(f.Error, "the newer rollout "+newer.ID) {
+	e.document("runs", "approve", older.ID)
+	if f := e.document("runs", "watch", older.ID).Failure; f == nil || !strings.Contains(f.Error, "the newer rollout "+newer.ID) {
 		t.Errorf("the older rollout ends with %+v", f)
 	}
 }

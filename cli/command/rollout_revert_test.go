@@ -50,7 +50,7 @@ func TestAFailedRevertSwitchesBackToThePresentTable(t *testing.T) {
 	w := newReplacedTable(t)
 	other := w.otherStack(revertResource{shape: 1})
 	w.succeed("deploy", "--yes", "--app", other)
-	if code, _, _ := w.run("rollout", "watch", w.approveRevert()); code != exitFailed {
+	if code, _, _ := w.run("runs", "watch", w.approveRevert()); code != exitFailed {
 		w.broken("the revert has not failed, although the name of its topic is taken")
 	}
 	w.wantTable(w.second)
@@ -58,14 +58,14 @@ func TestAFailedRevertSwitchesBackToThePresentTable(t *testing.T) {
 		w.broken("the list does not show that the revert has failed")
 	}
 	w.succeed("destroy", "--yes", "--app", other)
-	w.rollout("watch", w.approveRevert())
+	w.rollout("runs", "watch", w.approveRevert())
 	w.wantTable(w.first)
 }
 
 // approveRevert starts a revert, which must ask before it switches back to the first table. It approves the revert and returns its ID.
 func (w replacedTable) approveRevert() string {
 	w.Helper()
-	r := w.rollout("revert", "prod", "--until-approval")
+	r := w.rollout("rollout", "revert", "prod", "--until-approval")
 	if r.Status != eventlog.Waiting || !strings.Contains(r.Approval.Reason, w.first) || !strings.Contains(r.Approval.Reason, w.second) {
 		w.broken("the revert is %s with the request %+v, want one that names both tables", r.Status, r.Approval)
 	}
@@ -75,10 +75,10 @@ func (w replacedTable) approveRevert() string {
 
 func TestARevertIsStaleIfItsRetainedTableIsTakenAfterThePlan(t *testing.T) {
 	w := newReplacedTable(t)
-	r := w.rollout("revert", "prod", "--review", "--until-approval")
+	r := w.rollout("rollout", "revert", "prod", "--review", "--until-approval")
 	w.succeed("import", "--yes", "--resource", "Taken="+w.first, "--app", w.otherStack(revertResource{table: true, retain: true, shape: 1}))
 	w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
-	if code, _, all := w.run("rollout", "watch", r.ID); code != exitFailed || !strings.Contains(all, "stale") {
+	if code, _, all := w.run("runs", "watch", r.ID); code != exitFailed || !strings.Contains(all, "stale") {
 		w.broken("the revert is not stale")
 	}
 	w.wantTable(w.second)
@@ -102,7 +102,7 @@ func TestARevertToAVersionWithoutItsFactsNeedsApproval(t *testing.T) {
 	_, err = objects.Put(w.Context(), key, body, objectstore.Condition{})
 	w.must(err)
 
-	r := w.rollout("revert", "prod", "--until-approval")
+	r := w.rollout("rollout", "revert", "prod", "--until-approval")
 	for _, want := range []string{"B/Orders: it is created empty", "no record of the SSM parameter /setting"} {
 		if r.Status != eventlog.Waiting || !strings.Contains(r.Approval.Reason, want) {
 			w.broken("the revert is %s with the request %+v, which lacks %q", r.Status, r.Approval, want)

@@ -42,8 +42,8 @@ func (f *rolloutRunFlags) registerWaiting(cmd *cobra.Command) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		durationFlag(fs, &f.ApprovalTimeout, "approval-timeout", 7*24*time.Hour, "fail if an approval is not decided within `TIME`, such as 7d")
 		fs.BoolVar(&f.Detach, "detach", false, "return once the rollout has started")
+		fs.BoolVar(&f.UntilApproval, "until-approval", false, "return when the rollout waits for an approval")
 	})
-	untilApprovalFlag(cmd, &f.UntilApproval)
 }
 
 const defaultPolicyTimeout = 5 * time.Minute

@@ -6,53 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
-
-// rolloutWatchFlags are the flags of `slipway rollout watch`.
-type rolloutWatchFlags struct {
-	UntilApproval bool
-}
-
-func newRolloutWatch(inv *invocation) *cobra.Command {
-	f := &rolloutWatchFlags{}
-	cmd := &cobra.Command{
-		Use:   "watch ROLLOUT",
-		Short: "Follow a rollout, and resume it if it is paused",
-		Long: `Watch shows the events of a rollout as they happen, and has the exit codes of "rollout run". With --local and
---direct it resumes a rollout whose process has ended.`,
-		Example: `  slipway rollout watch latest --local`,
-		RunE:    func(cmd *cobra.Command, args []string) error { return runRolloutWatch(cmd.Context(), inv, f, args) },
-	}
-	untilApprovalFlag(cmd, &f.UntilApproval)
-	return takesRollout(cmd)
-}
-
-func runRolloutWatch(ctx context.Context, inv *invocation, f *rolloutWatchFlags, args []string) (err error) {
-	b, err := inv.connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer b.close(&err)
-	r, err := b.rollouts().load(ctx, args[0])
-	if err != nil {
-		return err
-	}
-	return b.rollouts().followRollout(ctx, r, f.UntilApproval)
-}
-
-func untilApprovalFlag(cmd *cobra.Command, into *bool) {
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(into, "until-approval", false, "return when the rollout waits for an approval")
-	})
-}
 
 // pollInterval returns the interval at which a rollout is polled.
 func pollInterval(p Plane) time.Duration {

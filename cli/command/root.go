@@ -54,7 +54,7 @@ put it into cdk.json:
 	group(dailyWork, newDeploy(inv), newDiff(inv), newWatch(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
 	group("Inspect and plan", newSynth(inv), newList(inv), newPlan(inv), newShow(inv), newRehearse(inv))
 	group("Release and roll back", newRollout(inv), newPublishAssets(inv), newRollback(inv))
-	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv, "cancel"))
+	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv))
 	group("Manage deployed stacks", newDrift(inv), newState(inv),
 		newImport(inv), newOrphan(inv), newRefactor(inv), newMigrate(inv), newExport(inv))
 	group("Clean up and repair", newGC(inv), newScrub(inv), newForceUnlock(inv))
@@ -64,9 +64,7 @@ put it into cdk.json:
 	addCDKGlobalFlags(root, inv)
 	addReportFlags(root, inv)
 	addGlobalOptionFlags(root, inv.global)
-	mergeCommands(root)
-	acceptLatest(inv, commandAt(root, "runs approve"))
-	acceptLatest(inv, commandAt(root, "runs reject"))
+	unlistSuperseded(root)
 	root.AddCommand(newModesTopic())
 	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
@@ -88,6 +86,13 @@ put it into cdk.json:
 	return root
 }
 
+// inAnotherGroup maps commands that people look for in the wrong group to the right ones. A similar name would be bad advice for them, as
+// "rollout revert" is for "rollout reject".
+var inAnotherGroup = map[string]string{
+	"rollout show": "runs show", "rollout watch": "runs watch", "rollout approve": "runs approve", "rollout reject": "runs reject",
+	"rollout cancel": "cancel", "runs cancel": "cancel",
+}
+
 // subcommandsOnly makes cmd a command group. Without a subcommand, it shows its help. An unknown subcommand causes an error that suggests
 // similar names.
 func subcommandsOnly(cmd *cobra.Command) {
@@ -105,6 +110,8 @@ func subcommandsOnly(cmd *cobra.Command) {
 		cmd.SuggestionsMinimumDistance = 2
 		if advice := cdkcli.CommandAdvice(args[0]); advice != "" && !cmd.HasParent() {
 			d.Next = advice
+		} else if right := inAnotherGroup[commandName(cmd)+" "+args[0]]; right != "" {
+			d.Next = "Use `slipway " + right + "`, which takes a run or a rollout."
 		} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			d.Next = "Did you mean " + strings.Join(near, " or ") + "?"
 		}

@@ -27,7 +27,7 @@ run of its own.`,
 	}
 	subcommandsOnly(cmd)
 	cmd.AddCommand(newRunsList(inv), newRunsShow(inv), newRunsWatch(inv), newRunsReview(inv, approval.Approve), newRunsReview(inv, approval.Reject),
-		newCancel(inv, "runs cancel"), newRunsExecute(inv))
+		newRunsExecute(inv))
 	return cmd
 }
 

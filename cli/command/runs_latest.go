@@ -6,57 +6,201 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// acceptLatest makes `runs approve` or `runs reject` take "latest" for the only run or rollout that waits for approval.
-func acceptLatest(inv *invocation, cmd *cobra.Command) {
-	cmd.Long += "\n\n\"latest\" is the only run or rollout that waits for approval. It is an error if several are waiting."
-	withID := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if args[0] != "latest" {
-			return withID(cmd, args)
-		}
-		ids, err := awaitingApproval(cmd.Context(), inv)
-		switch {
-		case err != nil:
-			return err
-		case len(ids) == 0:
-			return refusal("not_awaiting_approval", "nothing is waiting for approval", "`slipway runs list` and `slipway rollout list` show what has been started.")
-		case len(ids) > 1:
-			return refusal("ambiguous_run", fmt.Sprintf("%d runs or rollouts are waiting for approval: %s", len(ids), strings.Join(ids, ", ")),
-				"Name one instead of latest. `slipway runs show ID` describes it.")
-		}
-		return withID(cmd, ids)
-	}
+// latestFinder returns what the argument "latest" means to a command.
+type latestFinder func(ctx context.Context, b *backend, onlyRollouts bool) (runOrRollout, error)
+
+// maxRolloutsSearched is how many of the newest rollouts are read to find "latest".
+const maxRolloutsSearched = 100
+
+// newest describes the runs and rollouts that a command can act on. Its method find is a latestFinder.
+type newest struct {
+	run     func(runlog.Header) bool
+	rollout func(*views.RolloutDocument) bool
+	// open is true if run accepts only runs that have not ended, which are cheaper to list.
+	open bool
+	// none is the error's summary if the command can act on nothing.
+	none string
 }
 
-// awaitingApproval returns the IDs of the deployments and rollouts that wait for approval.
-func awaitingApproval(ctx context.Context, inv *invocation) (ids []string, err error) {
-	b, err := inv.connect(ctx)
-	if err != nil {
-		return nil, err
+func changesStacks(h runlog.Header) bool {
+	return !locate.ChangesNothing(h) && !audit.IsDryRun(h.Audit)
+}
+
+var (
+	latestStarted = newest{
+		run:     changesStacks,
+		rollout: func(*views.RolloutDocument) bool { return true },
+		none:    "there is no recent run or rollout",
 	}
-	defer b.close(&err)
-	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
-	if err != nil {
-		return nil, fmt.Errorf("listing the runs: %w", err)
+	latestInProgress = newest{
+		run:     changesStacks,
+		rollout: func(r *views.RolloutDocument) bool { return !r.Over() },
+		open:    true,
+		none:    "no run or rollout is in progress",
 	}
-	for _, h := range open {
-		if h.Waiting.Kind() == runlog.ForApproval && !slices.Contains(ids, h.Root) {
-			ids = append(ids, h.Root)
+	latestToDiagnose = newest{
+		run: func(h runlog.Header) bool {
+			return changesStacks(h) || (h.Result == runlog.ResultFailed && h.Command != runlog.CommandCancel)
+		},
+		rollout: func(r *views.RolloutDocument) bool { return len(runsOfRollout(r)) > 0 },
+		none:    "there is no recent run",
+	}
+)
+
+// find returns the run or the rollout that was started last. On a control plane, it leaves out those of other teams.
+func (n newest) find(ctx context.Context, b *backend, onlyRollouts bool) (runOrRollout, error) {
+	rollout, err := n.findRollout(ctx, b.rollouts())
+	if err != nil {
+		return runOrRollout{}, err
+	}
+	var run runlog.Header
+	if !onlyRollouts {
+		if run, err = n.findRun(ctx, b); err != nil {
+			return runOrRollout{}, err
 		}
 	}
-	rollouts, err := b.rollouts().newestRollouts(ctx, maxRolloutsSearched)
+
+	switch {
+	case rollout != nil && !run.CreatedAt.After(rollout.StartedAt):
+		return runOrRollout{rollout: rollout}, nil
+	case run.RunID != "":
+		return runOrRollout{run: run.RunID}, nil
+	}
+
+	summary := n.none
+	if onlyRollouts {
+		summary = "there is no rollout"
+	}
+	if b.plane.Capabilities().Principal != "" {
+		summary += " for your role"
+	}
+	return runOrRollout{}, refusal("run_not_found", summary, whatHasStarted)
+}
+
+const whatHasStarted = "`slipway runs list` and `slipway rollout list` show what has been started."
+
+// findRollout returns nil if the command can act on no rollout.
+func (n newest) findRollout(ctx context.Context, rc rolloutClient) (*views.RolloutDocument, error) {
+	ids, err := callersRollouts(ctx, rc.plane)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollouts: %w", err)
 	}
-	for _, r := range rollouts {
+
+	for _, id := range ids[:min(len(ids), maxRolloutsSearched)] {
+		if r, err := rc.read(ctx, id); err != nil || n.rollout(r) {
+			return r, err
+		}
+	}
+	return nil, nil
+}
+
+// findRun returns an empty header if the command can act on no run. It leaves out the runs that are a part of another run or of a rollout.
+func (n newest) findRun(ctx context.Context, b *backend) (runlog.Header, error) {
+	runs, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: n.open, Limit: locate.ListedRuns})
+	if err != nil {
+		return runlog.Header{}, fmt.Errorf("listing the runs: %w", err)
+	}
+	locate.NewestFirst(runs)
+
+	principal := b.plane.Capabilities().Principal
+	inAccount := locate.Scope{Account: b.selector.Scope.Account}.Has
+	for _, h := range runs {
+		var by runlog.Audit
+		if h.Audit != nil {
+			by = *h.Audit
+		}
+
+		isPart := (h.Root != "" && h.Root != h.RunID) || by.Rollout != ""
+		isOwn := principal == "" || sameRole(by.Principal, principal)
+		isHere := inAccount(h.Stack) && (len(by.Stacks) == 0 || slices.ContainsFunc(audit.Stacks(&by), inAccount))
+		if !isPart && isOwn && isHere && n.run(h) {
+			return h, nil
+		}
+	}
+	return runlog.Header{}, nil
+}
+
+// callersRollouts returns the IDs of the rollouts that "latest" can mean, newest first. On a control plane, those are the one that
+// latestRollout chooses, and the others that the caller's role has started.
+func callersRollouts(ctx context.Context, p Plane) ([]string, error) {
+	entries, err := eventlog.Log{Store: p.Log()}.Index(ctx)
+	if err != nil {
+		return nil, err
+	}
+	idOf := func(e eventlog.Entry) string { return e.ID }
+	c := p.Capabilities()
+	if c.Queries == nil || len(entries) == 0 {
+		return collections.Map(entries, idOf), nil
+	}
+
+	latest, err := latestRollout(ctx, p, collections.Map(entries, idOf))
+	if err != nil {
+		return nil, err
+	}
+	entries = slices.DeleteFunc(entries, func(e eventlog.Entry) bool { return e.ID != latest && !sameRole(e.Principal(), c.Principal) })
+	return collections.Map(entries, idOf), nil
+}
+
+// sameRole reports whether two values of aws:userid belong to the same role or user.
+func sameRole(a, b string) bool {
+	a, _, _ = strings.Cut(a, ":")
+	b, _, _ = strings.Cut(b, ":")
+	return a == b
+}
+
+// onlyWaiting is the latestFinder of `runs approve` and `runs reject`. It returns an error if several runs or rollouts wait for approval,
+// because the newest might not be the one that the user has reviewed.
+func onlyWaiting(ctx context.Context, b *backend, onlyRollouts bool) (s runOrRollout, err error) {
+	var runs, rollouts []string
+	if !onlyRollouts {
+		if runs, err = runsAwaitingApproval(ctx, b.plane.Log()); err != nil {
+			return s, err
+		}
+	}
+
+	listed, err := b.rollouts().newestRollouts(ctx, maxRolloutsSearched)
+	if err != nil {
+		return s, fmt.Errorf("listing the rollouts: %w", err)
+	}
+	described := slices.Clone(runs)
+	for _, r := range listed {
 		if r.Status == eventlog.Waiting {
-			ids = append(ids, r.ID)
+			rollouts = append(rollouts, r.ID)
+			described = append(described, fmt.Sprintf("%s (%s, by %s)", r.ID, r.Flow, r.Caller))
+		}
+	}
+
+	switch {
+	case len(described) == 0:
+		return s, refusal("not_awaiting_approval", "nothing is waiting for approval", whatHasStarted)
+	case len(described) > 1:
+		return s, refusal("ambiguous_run", fmt.Sprintf("%d runs or rollouts are waiting for approval: %s", len(described), strings.Join(described, ", ")),
+			"Name one instead of latest. `slipway runs show ID` describes it.")
+	case len(runs) == 1:
+		return runOrRollout{run: runs[0]}, nil
+	}
+	s.rollout, err = b.rollouts().read(ctx, rollouts[0])
+	return s, err
+}
+
+// runsAwaitingApproval returns the IDs of the deployments that wait for approval.
+func runsAwaitingApproval(ctx context.Context, log runlog.Store) (ids []string, err error) {
+	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return nil, fmt.Errorf("listing the runs: %w", err)
+	}
+
+	for _, h := range open {
+		if h.Waiting.Kind() == runlog.ForApproval && !slices.Contains(ids, h.Root) {
+			ids = append(ids, h.Root)
 		}
 	}
 	return ids, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -21,41 +22,57 @@ import (
 type reviewFlags struct {
 	taskFlags
 	decision approval.Decision
+	// forRollout has the flags that apply only to a rollout.
+	forRollout spec.Decision
 }
 
 // newRunsReview returns the command for `slipway runs approve` or `slipway runs reject`.
 func newRunsReview(inv *invocation, verdict string) *cobra.Command {
-	f := &reviewFlags{decision: approval.Decision{Verdict: verdict}}
+	f := &reviewFlags{decision: approval.Decision{Verdict: verdict}, forRollout: spec.Decision{Result: spec.Reject}}
 	cmd := &cobra.Command{
-		Use:   "reject RUN",
+		Use:   "reject RUN|ROLLOUT",
 		Short: "Reject a run or a rollout that waits for approval",
 		Long: `Reject shows the plan of a run that waits for the approval which an admission rule demands, and ends the run without a
 change. Only the rule's approvers may do that. To withdraw your own run, use "slipway cancel".
 
-With the ID of a rollout, it ends the rollout at the step that it waits at.`,
+For a rollout, it ends the rollout at the step that it waits at.`,
 		Example:           `  slipway runs reject 20261129T213124236Z-9d519276 --comment "this replaces the database"`,
 		Args:              oneArgument("a RUN"),
 		ValidArgsFunction: completeRuns(inv),
 		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsReview(cmd.Context(), inv, f, args) },
 	}
 	if verdict == approval.Approve {
-		cmd.Use = "approve RUN"
+		f.forRollout.Result = spec.Approve
+		cmd.Use = "approve RUN|ROLLOUT"
 		cmd.Short = "Approve a run or a rollout that waits for approval"
 		cmd.Long = `Approve shows the plan of a run that waits for the approval which an admission rule demands, and approves it. The control
 plane then deploys exactly that plan, or refuses the run as stale. Only the rule's approvers may approve, and never the
 principal who requested the run.
 
-With the ID of a rollout, it approves the step that the rollout waits at. It prints the plans of the steps up to the next
+For a rollout, it approves the step that the rollout waits at. It prints the plans of the steps up to the next
 approval, and asks in a terminal. The rollout fails as stale if anything else changes one of their stacks first.`
 		cmd.Example = `  # Read the plan, then decide
   slipway runs approve 20261129T213124236Z-9d519276
   # Only read it
-  slipway runs approve 20261129T213124236Z-9d519276 --dry-run`
+  slipway runs approve 20261129T213124236Z-9d519276 --dry-run
+
+  # The rollout whose ID ends with these digits
+  slipway runs approve 878845 --comment "seen in staging" --local`
 	}
+	cmd.Long += `
+The first decision is final, and is recorded with your name.
+
+` + subjectHelp + `
+"latest" is the only run or rollout that waits for approval. It is an error if several are waiting.`
+
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
 		fs.StringVar(&f.decision.Comment, "comment", "", "`TEXT` to record with the decision; all callers can read it")
+		fs.StringVar(&f.forRollout.Reply, "reply", "", "for a rollout: decide only the request with this reply `CHANNEL` (default: the open request)")
+		if verdict == approval.Approve {
+			fs.BoolVar(&f.forRollout.AllowStale, "allow-stale", false, "for a rollout: approve although an earlier stage has been reverted")
+		}
 	})
 	f.registerReading(cmd)
 	return cmd
@@ -67,7 +84,17 @@ func runRunsReview(ctx context.Context, inv *invocation, f *reviewFlags, args []
 		return err
 	}
 	defer b.close(&err)
-	h, err := b.findRun(ctx, args[0])
+
+	s, err := b.findSubject(ctx, args[0], onlyWaiting)
+	if err != nil {
+		return err
+	}
+	if s.rollout != nil {
+		f.forRollout.Comment = f.decision.Comment
+		return decideRollout(ctx, b, s.rollout, f.forRollout, f.Yes)
+	}
+
+	h, err := b.findRun(ctx, s.run)
 	if err != nil {
 		return err
 	}

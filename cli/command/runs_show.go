@@ -21,16 +21,19 @@ import (
 
 func newRunsShow(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "show RUN",
+		Use:   "show RUN|ROLLOUT",
 		Short: "Show the progress or the result of a run or a rollout",
 		Long: `Show prints who requested and approved a run, and its progress or result, and its diff. A control plane shows the values
 to the caller who planned the run, and to callers who may use "state pull". If the run waits for an approval, they see the
 plan that its approver gets. --verbose lists every operation.
 For the root cause of a failure, use "slipway diagnose". To follow a run in progress, use "slipway runs watch".
 
-RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run. For a rollout, it prints the
-events, what the rollout is waiting for, and the plans that an approval would release.`,
+RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run.
+` + subjectHelp + `
+"latest" is the newest run or rollout. For a rollout, show prints the events, what the rollout is waiting for, and
+the plans that an approval would release.`,
 		Example: `  slipway runs show guestbook-web --local
+  slipway runs show latest --local
   slipway runs show 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("a RUN"),
 		ValidArgsFunction: completeRuns(inv),
@@ -46,20 +49,29 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		return err
 	}
 	defer b.close(&err)
+
+	s, err := b.findSubject(ctx, args[0], latestStarted.find)
+	if err != nil {
+		return err
+	}
+	if s.rollout != nil {
+		return b.rollouts().show(ctx, s.rollout)
+	}
+
 	history := runchanges.NewHistory(b.plane)
 	searched := map[string]bool{}
-	h, err := byRunOrStack(ctx, b, args[0], func(s locate.Scope, word string) (runlog.Header, error) {
+	h, err := byRunOrStack(ctx, b, s.run, func(within locate.Scope, word string) (runlog.Header, error) {
 		if h, err := history.Header(ctx, word); !errors.Is(err, runlog.ErrNotFound) {
 			return h, err
 		}
 		if !searched[word] {
 			searched[word] = true
-			b.findDirectRuns(ctx, history, []runlog.StackRef{{Account: s.Account, Name: word}}, word)
+			b.findDirectRuns(ctx, history, []runlog.StackRef{{Account: within.Account, Name: word}}, word)
 		}
-		return s.ResolveRun(ctx, locate.WithUnbegun(b.plane, history), word)
+		return within.ResolveRun(ctx, locate.WithUnbegun(b.plane, history), word)
 	})
 	if errors.Is(err, locate.ErrNoRun) {
-		h, err = expiredRun(ctx, b, args[0], err)
+		h, err = expiredRun(ctx, b, s.run, err)
 	}
 	if err != nil {
 		return err

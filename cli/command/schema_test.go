@@ -168,7 +168,7 @@ var tour = []struct{ document, line string }{
 	{"runs", "runs list"}, {"run", "runs show line"}, {"events", "events line"}, {"result", "rollback line --yes"},
 	{"edits", "state mv line Behind Later --dry-run"}, {"versions", "state versions line"}, {"pruned", "events prune line --all --yes"},
 	{"flow", "rollout validate app/flow.json"}, {"program", "rollout assemble"},
-	{"rollout", "rollout run app/flow.json --until-approval"}, {"rollouts", "rollout list"}, {"rollout", "rollout reject latest"},
+	{"rollout", "rollout run app/flow.json --until-approval"}, {"rollouts", "rollout list"}, {"rollout", "runs reject latest"},
 	{"deployed", "rollout list --versions"}, {"alarm", "sandbox set-alarm errors ALARM"}, {"removed", "sandbox reset --yes"},
 	{"started", "deploy --yes --detach --sandbox-speed 3"}, {"cancelled", "cancel RUN"}, {"result", "runs watch RUN"},
 }

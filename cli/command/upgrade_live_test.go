@@ -3,6 +3,7 @@
 package command
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +32,10 @@ func (u *upgrade) liveValuesAndEntriesAreRemembered() {
 
 func (u *upgrade) originIsShown() {
 	u.run("runs list --since 1d --with-option noRollback --json", releases.SourceURL)
-	u.run("rollout show latest", releases.SourceURL)
+
+	var newest []struct{ ID string }
+	u.check(json.Unmarshal([]byte(u.run("rollout list --limit 1 --json")), &newest))
+	u.run("runs show "+newest[0].ID, releases.SourceURL)
 }
 
 // entriesKeepTheirStacks deploys a commit that the histories of the two stacks decide. Without them, the entry would move the secret of the
@@ -116,8 +120,8 @@ func (u *upgrade) batchedExportFinishes() (left []string) {
 // judgedStepIsApproved approves the step that waits with its own plan. The step must not warn of that plan again.
 func (u *upgrade) judgedStepIsApproved() {
 	id := u.newestWaitingRollout()
-	u.run("rollout approve " + id)
-	code, stdout, stderr := u.try("rollout watch " + id)
+	u.run("runs approve " + id)
+	code, stdout, stderr := u.try("runs watch " + id)
 	u.background.Wait()
 	if n := strings.Count(stderr, "puts data at risk"); code != exitDone || n != 1 {
 		u.Errorf("the rollout exited with %d and has warned %d times, want one warning:\n%s%s", code, n, stdout, stderr)

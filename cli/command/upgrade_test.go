@@ -153,8 +153,7 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				return
 			}
 			before := u.resources()
-			u.approveLatestRollout()
-			code, stdout, stderr := u.try("rollout watch latest")
+			code, stdout, stderr := u.try("runs watch " + u.approveLatestRollout())
 			u.background.Wait()
 			if out := stdout + stderr; code != exitFailed || !strings.Contains(out, "the rollout is stale") || !strings.Contains(out, "was "+why) {
 				u.Errorf("the rollout exited with %d:\n%s", code, out)
@@ -438,22 +437,19 @@ func (u *upgrade) savedPlanDeploys() {
 
 // waitingRolloutFinishes approves the rollout, and then destroys the stack that it has deployed to production.
 func (u *upgrade) waitingRolloutFinishes() {
-	u.run("rollout show latest", "passed", "Deploy to production?")
-	u.approveLatestRollout()
-	u.run("rollout watch latest", "SUCCEEDED")
+	u.run("runs show "+u.newestWaitingRollout(), "passed", "Deploy to production?")
+	u.run("runs watch "+u.approveLatestRollout(), "SUCCEEDED")
 	u.background.Wait()
 	// The old release stored the password encrypted, and the test does not pass it again.
 	u.wantResource(releases.PartnerAccount + " eu-central-1 service " + releases.Password)
 	u.destroyService(releases.PartnerAccount, "eu-central-1")
 }
 
-// approveLatestRollout approves the newest rollout. Since 0.7.0, an older rollout waits too, so the command needs an ID.
-func (u *upgrade) approveLatestRollout() {
-	id := "latest"
-	if u.since("0.7.0") {
-		id = u.newestWaitingRollout()
-	}
-	u.run("rollout approve " + id)
+// approveLatestRollout approves the newest rollout that waits, and returns its ID.
+func (u *upgrade) approveLatestRollout() string {
+	id := u.newestWaitingRollout()
+	u.run("runs approve " + id)
+	return id
 }
 
 func (u *upgrade) newestWaitingRollout() (id string) {

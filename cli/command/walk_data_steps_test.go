@@ -298,7 +298,7 @@ func (w *dataWalk) followRollout(shown shownPlan, args ...string) bool {
 				shown.risks += line
 			}
 		}
-		s = w.execute(true, "rollout", "watch", rollout.ID)
+		s = w.execute(true, "runs", "watch", rollout.ID)
 	}
 	w.judge.check(walkCommand(args), shown, s.code == exitDone)
 	return s.code == exitDone

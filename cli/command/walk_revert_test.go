@@ -189,7 +189,7 @@ func (w *revertWalk) succeed(args ...string) string {
 }
 
 func (w *revertWalk) rollout(args ...string) (r views.RolloutDocument) {
-	w.must(json.Unmarshal([]byte(w.succeed(append([]string{"rollout"}, append(args, "--json")...)...)), &r))
+	w.must(json.Unmarshal([]byte(w.succeed(append(args, "--json")...)), &r))
 	return r
 }
 
@@ -206,7 +206,7 @@ func (w *revertWalk) rollOut(moves map[string]string) {
 		"environments": jsonObject{"prod": nil},
 		"steps":        []any{jsonObject{"type": "com.slipway.steps.deploy", "environment": "prod", "options": options}},
 	})
-	id := w.rollout("run", flow, "--app", w.writeApp()).ID
+	id := w.rollout("rollout", "run", flow, "--app", w.writeApp()).ID
 	w.versions[id] = revertVersion{app: maps.Clone(w.app), physical: w.current, live: w.live}
 	w.log = append(w.log, "that is version "+id)
 }
@@ -247,13 +247,13 @@ func (w *revertWalk) revert() {
 	ids := w.remembered()
 	id := ids[w.rng.IntN(len(ids))]
 	existed, asked := w.live, ""
-	r := w.rollout("revert", "prod", "--to", id, "--until-approval")
+	r := w.rollout("rollout", "revert", "prod", "--to", id, "--until-approval")
 	if r.Status == eventlog.Waiting {
 		asked = r.Approval.Reason
 		w.log = append(w.log, "it asks: "+asked)
 		asked = leavesTable.ReplaceAllString(asked, "")
 		w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
-		w.rollout("watch", r.ID)
+		w.rollout("runs", "watch", r.ID)
 	}
 	account, _, err := w.plane.Identity(w.Context())
 	w.must(err)

@@ -46,12 +46,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 	if err != nil {
 		return h, fmt.Errorf("listing the runs: %w", err)
 	}
-	var found []runlog.Header
-	for _, h := range Changes(all) {
-		if strings.HasPrefix(h.RunID, word) || strings.HasSuffix(h.RunID, word) {
-			found = append(found, h)
-		}
-	}
+	found := WithPartialID(all, word)
 	// A deploy has a parent run (the deployment) and one run for each stack. Their IDs start alike, so one prefix can match them all. In
 	// that case, choose the parent run.
 	if roots := slices.DeleteFunc(slices.Clone(found), func(h runlog.Header) bool { return h.Kind != runlog.KindDeployment }); len(roots) == 1 {
@@ -66,7 +61,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 		return runlog.Header{}, fmt.Errorf("%w: %w", ErrNoRun, diag.Diagnostics{{
 			Severity: diag.Error, Code: "run_not_found", Summary: fmt.Sprintf("run %q was not found", word),
 			Detail: "there is no run with that ID, and no run of a stack with that name" + Scope{Account: s.Account}.String(),
-			Next:   "`slipway runs list` shows the runs. For a rollout, give its whole ID, which `slipway rollout list` shows.",
+			Next:   "`slipway runs list` shows the runs, and `slipway rollout list` the rollouts.",
 		}})
 	}
 	var ids []string
@@ -77,6 +72,13 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 		Severity: diag.Error, Code: "ambiguous_run", Summary: fmt.Sprintf("%q matches several runs", word), Detail: strings.Join(ids, ", "),
 		Next: "Give more of the ID.",
 	}}
+}
+
+// WithPartialID returns the runs that change a stack, and whose IDs begin or end with part.
+func WithPartialID(list []runlog.Header, part string) []runlog.Header {
+	return slices.DeleteFunc(Changes(list), func(h runlog.Header) bool {
+		return !strings.HasPrefix(h.RunID, part) && !strings.HasSuffix(h.RunID, part)
+	})
 }
 
 // Changes returns only the runs that directly change a stack.

@@ -182,7 +182,7 @@ func (r release) start(version, steps, status string) rolloutOutput {
 // rollout runs a command and then checks the rollout's status. An empty status matches any status.
 func (r release) rollout(u user, status string, args ...string) (s rolloutOutput) {
 	r.Helper()
-	out, stderr, _ := u.run(r.T, slices.Concat([]string{"rollout"}, args, r.mode, []string{"--json"})...)
+	out, stderr, _ := u.run(r.T, slices.Concat(commandGroup(args[0]), args, r.mode, []string{"--json"})...)
 	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
 		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, stderr)
 	}

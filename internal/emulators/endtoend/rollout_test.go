@@ -55,10 +55,18 @@ func (r *rolloutFixture) file(name, text string) string {
 	return name
 }
 
+// commandGroup returns the group of a command that acts on a rollout.
+func commandGroup(command string) []string {
+	if slices.Contains([]string{"show", "watch", "approve"}, command) {
+		return []string{"runs"}
+	}
+	return []string{"rollout"}
+}
+
 // rollout runs a command and then checks the rollout's status. An empty status matches any status.
 func (r *rolloutFixture) rollout(status string, args ...string) (s eventlog.Summary) {
 	r.Helper()
-	out, stderr, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat([]string{"rollout"}, args, r.where, []string{"--json"})...)
+	out, stderr, _ := slipwayIn(r.T, r.home, r.prefix, slices.Concat(commandGroup(args[0]), args, r.where, []string{"--json"})...)
 	if err := json.Unmarshal(out, &s); err != nil || s.ID == "" || !strings.HasPrefix(s.Status, status) {
 		r.Fatalf("after rollout %s it is %s, want %s: %v\n%s", args[0], s.Status, status, err, stderr)
 	}

@@ -183,16 +183,16 @@ func (c *company) revertsWithAnApproval() {
 		c.Run(strings.Replace(approve, "approve", "watch", 1) + asShop)
 	}
 	rollOut("good", "")
-	c.Run("slipway rollout watch latest" + asShop)
+	c.Run("slipway runs watch latest" + asShop)
 	good := regexp.MustCompile(`Rollout (\d+)`).FindStringSubmatch(c.Output)[1]
 
 	rollOut("bad", `, {type: bake, environment: prod, seconds: 120, alarms: ["arn:aws:cloudwatch:`+guideRegion+":"+c.prod+`:alarm:shop-errors"]}`)
 	setAlarm(&cloudwatch.SetAlarmStateInput{StateValue: "ALARM"})
-	c.says(1, "slipway rollout watch latest --until-approval"+asShop)
+	c.says(1, "slipway runs watch latest --until-approval"+asShop)
 	c.productionHas("bad")
 
 	c.says(0, "slipway runs approve --yes "+c.onlyWaitingRun()+asApprover, "revert to version "+good, "the alarm shop-errors", `"bad" → "good"`)
-	c.says(1, "slipway rollout watch latest"+asShop, "prod is back at version "+good)
+	c.says(1, "slipway runs watch latest"+asShop, "prod is back at version "+good)
 	c.productionHas("good")
 	c.says(0, "slipway runs list Prod-ShopEdge/Setting"+asShop, "update Setting")
 	c.says(0, "slipway events Prod-ShopEdge"+asShop, edgeRegion)

@@ -225,13 +225,13 @@ func TestPreviewsAndRolloutsAreAnnouncedUntilTheyExpire(t *testing.T) {
 		t.Errorf("the topic keeps the preview alive: %v", err)
 	}
 	for id, life := range map[string]time.Duration{"7": time.Hour, "8": time.Minute} {
-		w.RolloutApproval(ctx, announce.Notice{Rollout: id, Command: "slipway rollout approve " + id, Until: w.clock.Now().Add(life)})
+		w.RolloutApproval(ctx, announce.Notice{Rollout: id, Command: "slipway runs approve " + id, Until: w.clock.Now().Add(life)})
 	}
 	w.topicDown = false
 	w.clock.Advance(5 * time.Minute)
 	w.Resend(ctx)
 	w.want(t, "after the sweep", "3 events, 2 messages, 0 stored")
-	if got := fmt.Sprint(w.messages); !strings.Contains(got, "--preview pr-7 --plane prod") || !strings.Contains(got, "slipway rollout approve 7 --plane prod") {
+	if got := fmt.Sprint(w.messages); !strings.Contains(got, "--preview pr-7 --plane prod") || !strings.Contains(got, "slipway runs approve 7 --plane prod") {
 		t.Errorf("the messages are %s, want the commands for the preview and for rollout 7", got)
 	}
 }

@@ -133,7 +133,7 @@ func TestAnApprovalRequestIsAnnouncedWithItsCommand(t *testing.T) {
 		w.engine.Notify = func(_ context.Context, n announce.Notice) { notices = append(notices, n) }
 		w.begin(`{"type":"com.gitlab.cd.steps.approval","reason":"Go on?"}`)
 		w.ends("approval_unavailable", "nobody has answered")
-		if len(notices) != 1 || notices[0].Message != "Go on?" || notices[0].Command != "slipway rollout approve "+id || notices[0].Until.IsZero() {
+		if len(notices) != 1 || notices[0].Message != "Go on?" || notices[0].Command != "slipway runs approve "+id || notices[0].Until.IsZero() {
 			t.Errorf("the notices are %+v", notices)
 		}
 	})

@@ -294,7 +294,7 @@ func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p stepPlan) 
 // announce passes an approval request to Notify.
 func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 	notice := announce.Notice{
-		Rollout: t.order.ID, Message: request.Data.Reason, Command: "slipway rollout approve " + t.order.ID, Caller: t.order.Caller,
+		Rollout: t.order.ID, Message: request.Data.Reason, Command: "slipway runs approve " + t.order.ID, Caller: t.order.Caller,
 		Until: request.Until, Plans: []announce.NoticePlan{}, Stacks: t.stacksIn(""),
 	}
 	for _, p := range t.j.Plans {

@@ -67,12 +67,14 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	// This rollout will be cancelled. Its only step waits for an approval, so it deploys nothing.
 	u.write("project/cancelled.yaml", "environments: {}\nsteps: [{type: com.gitlab.cd.steps.approval}]\n")
 	u.run("rollout run cancelled.yaml --environments environments.json --until-approval")
-	u.run("rollout cancel latest")
-	u.fail("rollout watch latest")
+	cancelled := u.newestRollout()
+	u.run("cancel " + cancelled)
+	u.fail("runs watch " + cancelled)
 
 	u.run("rollout run flow.yaml --environments environments.json --until-approval" + approvalTimeout)
-	u.run("rollout approve " + u.newestRollout() + " --comment passed")
-	u.run("rollout watch latest --until-approval")
+	waiting := u.newestRollout()
+	u.run("runs approve " + waiting + " --comment passed")
+	u.run("runs watch " + waiting + " --until-approval")
 	if u.mode != releases.ControlPlane {
 		u.stopBackgroundProcess()
 	}
@@ -87,6 +89,13 @@ func (u *user) revertAVersion() {
 		u.run("rollout run trial.yaml --environments trial.json")
 	}
 	u.run("rollout revert trial")
+}
+
+// newestRollout returns the ID of the rollout that was started last.
+func (u *user) newestRollout() string {
+	var newest []struct{ ID string }
+	check(json.Unmarshal([]byte(u.run("rollout list --limit 1 --json")), &newest))
+	return newest[0].ID
 }
 
 // awaitStepApproval leaves a rollout whose only step waits for an approval, because its own plan deletes a secret.
@@ -124,7 +133,7 @@ func (u *user) deployEarlierApp() {
 	check(os.RemoveAll(u.path("project/earlier")))
 }
 
-// stopBackgroundProcess stops the process that `rollout approve` has started, which would otherwise wait for the next approval. It finds
+// stopBackgroundProcess stops the process that `runs approve` has started, which would otherwise wait for the next approval. It finds
 // the process through a file whose name starts with the process ID. Each background process has such a file, and removes it when it exits.
 func (u *user) stopBackgroundProcess() {
 	dir := u.path("cache/slipway/processes")
