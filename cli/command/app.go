@@ -62,8 +62,7 @@ type previewFlag struct{ group *stackgroup.Spec }
 
 func (f previewFlag) String() string { return f.group.Name }
 
-// Type returns the type with which the flag was released.
-func (previewFlag) Type() string { return "func" }
+func (previewFlag) Type() string { return "string" }
 
 func (f previewFlag) Set(name string) error {
 	*f.group = stackgroup.Spec{Name: name, Preview: true, Seconds: 1}

@@ -16,9 +16,6 @@ type duration struct {
 	value *time.Duration
 	// bareDays makes the flag accept "30" as well as "30d". --older-than needs this for backward compatibility.
 	bareDays bool
-	// inDays is true for a flag that was an integer number of days in earlier releases. The help and the Type method still describe the
-	// flag as a number.
-	inDays bool
 }
 
 var _ pflag.Value = duration{}
@@ -43,17 +40,7 @@ func (d duration) Set(text string) error {
 }
 
 // String implements pflag.Value.
-func (d duration) String() string {
-	if d.inDays && *d.value%oneDay == 0 {
-		return strconv.Itoa(int(*d.value / oneDay))
-	}
-	return d.value.String()
-}
+func (d duration) String() string { return d.value.String() }
 
 // Type implements pflag.Value.
-func (d duration) Type() string {
-	if d.inDays {
-		return "int"
-	}
-	return "duration"
-}
+func (duration) Type() string { return "duration" }

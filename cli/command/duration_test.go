@@ -25,7 +25,7 @@ func TestEveryDurationFlagHasTheSameSyntax(t *testing.T) {
 	seen := 0
 	visitCommands(Tree(), func(cmd *cobra.Command) {
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if f.Value.Type() != "duration" && f.Name != "older-than" {
+			if f.Value.Type() != "duration" {
 				return
 			}
 			seen++

@@ -57,7 +57,8 @@ that by itself. No other form of gc destroys a stack.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runGC(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.Var(duration{value: &f.OlderThan, bareDays: true, inDays: true}, "older-than", "keep everything newer than `AGE`, such as 30d or 720h; a number alone means days")
+		fs.Var(duration{value: &f.OlderThan, bareDays: true}, "older-than", "keep everything newer than `AGE`, such as 30d or 720h; a number alone means days")
+		fs.Lookup("older-than").DefValue = "30d" // The help would show it in hours.
 		fs.BoolVar(&f.Runs, "runs", false, "find old runs instead of assets")
 		fs.BoolVar(&f.Previews, "previews", false, "find expired previews instead of assets")
 		fs.BoolVar(&f.Delete, "delete", false, "delete what was found")

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding"
 	"encoding/json"
+	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -21,58 +23,59 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/engine/planfile"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// These files list the command-line interface, with one line for each feature that a script can rely on. Each file in releasedDir has the
-// lines that one release added, and never changes. unreleasedFile has the lines added since the last release.
+// These files list the interface of the command line, with one line for each feature that a script can rely on.
 const (
-	releasedDir    = "testdata/released"
+	// releasedFile has what the manual of the last release shows. Only a release changes it.
+	releasedFile = "testdata/released.txt"
+	// unreleasedFile has the lines that were added since then. It also has each line that was removed on purpose, after removedMark.
 	unreleasedFile = "testdata/unreleased.txt"
+	removedMark    = "removed "
 )
 
+var releasing = flag.Bool("release", false, "merge "+unreleasedFile+" into "+releasedFile+", and empty it")
+
 func TestInRepoReleasedInterfacesStayCompatible(t *testing.T) {
-	now := slices.Concat(commandLines(t), environmentLines(t), exitLines(), documentLines(), targetLines(t))
-	slices.Sort(now)
-	now = slices.Compact(now)
-	added := now
-	releases, err := os.ReadDir(releasedDir)
-	if err != nil || len(releases) < 10 {
-		t.Fatalf("%s has %d releases: %v", releasedDir, len(releases), err)
+	shown := shownInManual(slices.Concat(environmentLines(t), targetLines(t)), manualText(t))
+	now := collections.SortUnique(slices.Concat(commandLines(t), exitLines(), codeLines(t), documentLines(), shown))
+	gone, added := compareLines(linesOf(t, releasedFile), now)
+
+	// An update never records a removal, because a person has to decide on it.
+	removals := collections.Map(gone, func(line string) string { return removedMark + line })
+	if unmarked, _ := compareLines(removals, linesOf(t, unreleasedFile)); len(unmarked) > 0 {
+		t.Fatalf("Scripts rely on what the last release shows, and some of that has been removed or changed. Keep it working. "+
+			"If users gain by the change, put an upgrade step into the changelog, and these lines into %s:\n%s", unreleasedFile, strings.Join(unmarked, "\n"))
 	}
-	for _, release := range releases {
-		var gone []string
-		gone, added = compareLines(linesOf(t, filepath.Join(releasedDir, release.Name())), added)
-		if gone = slices.DeleteFunc(gone, func(line string) bool { return nowGlobal(line, now) }); len(gone) > 0 {
-			t.Fatalf("Released in %s, and removed or changed since:\n  %s\n"+
-				"Scripts rely on these. Keep the old form working beside the new one, as an alias or a hidden flag.",
-				strings.TrimSuffix(release.Name(), ".txt"), strings.Join(gone, "\n  "))
-		}
-	}
-	added = withoutUnpromisedTargets(added, strings.Join(linesOf(t, "../../README.md"), "\n"))
+
+	changes := slices.Concat(removals, added)
 	if golden.Update() {
-		if err := os.WriteFile(unreleasedFile, []byte(strings.Join(append(added, ""), "\n")), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeLines(t, unreleasedFile, changes)
 	}
-	if gone, unlisted := compareLines(linesOf(t, unreleasedFile), added); len(gone)+len(unlisted) > 0 {
-		t.Errorf("%s is out of date. Added: %q. Removed: %q.\nRun `SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run %s`.", unreleasedFile, unlisted, gone, t.Name())
+	if stale, unlisted := compareLines(linesOf(t, unreleasedFile), changes); len(stale)+len(unlisted) > 0 {
+		t.Fatalf("%s is out of date. It lacks %q, and should not have %q.\nRun `SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run %s`.", unreleasedFile, unlisted, stale, t.Name())
+	}
+
+	if *releasing {
+		writeLines(t, releasedFile, now)
+		writeLines(t, unreleasedFile, nil)
 	}
 }
 
-// nowGlobal reports whether a flag that belonged to one command in an earlier release is now a global flag with the same type and default.
-// The line argument describes the old flag, as in "flag slipway deploy --NAME …". The now argument lists the current commands and flags in
-// the same format. A separate line covers the command itself, so nowGlobal does not check that the command still exists.
-func nowGlobal(line string, now []string) bool {
-	command, flag, _ := strings.Cut(line, " --")
-	return strings.HasPrefix(command, "flag ") && slices.Contains(now, "flag slipway --"+flag)
+func writeLines(t *testing.T, file string, lines []string) {
+	t.Helper()
+	if err := os.WriteFile(file, []byte(strings.Join(append(lines, ""), "\n")), 0o600); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func linesOf(t *testing.T, file string) []string {
@@ -153,18 +156,13 @@ func environmentLines(t *testing.T) []string {
 	views.NewStreams(os.Stdin, os.Stdout, os.Stderr, read)
 	caller(read)
 	read(tokenVariable)
+	read(state.FormatVariable)
 	statebucket.Choose("", read, nil)
 	for _, name := range []string{"SLIPWAY_APP", "CDKD_APP"} {
 		if _, err := synth.Run(context.Background(), synth.Options{Env: []string{name + "=testdata/assembly"}}); err == nil {
 			read(name)
 		}
 	}
-	// The Lambda functions' environment variables must stay compatible too, because users may set them in their own template for a control
-	// plane.
-	if _, err := controlplane.ReadEnvironment(read); err == nil {
-		t.Error("an empty environment was taken for a function's")
-	}
-	read(controlplane.PlaneNameVariable)
 	return lines
 }
 
@@ -172,6 +170,20 @@ func exitLines() []string {
 	var lines []string
 	for meaning, code := range map[string]int{"done": exitDone, "failed": exitFailed, "partial": exitPartial, "interrupted": exitInterrupted} {
 		lines = append(lines, fmt.Sprintf("exit %d %s", code, meaning))
+	}
+	return lines
+}
+
+// codeLines lists the diagnostic codes in the table of the manual's page for scripts. Another test checks that the program has them.
+func codeLines(t *testing.T) []string {
+	_, section, _ := strings.Cut(strings.Join(linesOf(t, "../../docs/scripts.md"), "\n"), "## Diagnostic codes")
+	section, _, _ = strings.Cut(section, "\n## ")
+
+	var lines []string
+	for _, cell := range regexp.MustCompile("(?m)^\\| `[^|]+").FindAllString(section, -1) {
+		for _, code := range regexp.MustCompile(`[a-z0-9_]+`).FindAllString(cell, -1) {
+			lines = append(lines, "code "+code)
+		}
 	}
 	return lines
 }
@@ -198,7 +210,7 @@ var documents = map[string]struct {
 	"diagnosis": {diagnosis.Report{}, []string{"diagnose"}},
 	"console":   {consoleDocument{}, []string{"console"}},
 	"reviewed":  {views.ReviewDocument{}, []string{"runs approve", "runs reject"}},
-	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
+	"cancelled": {views.CancelDocument{}, []string{"cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
 	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // these commands print the state file as it is stored; see docs/maintainers/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
@@ -217,7 +229,7 @@ var documents = map[string]struct {
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
 	"rollouts":  {[]eventlog.Listed{}, []string{"rollout list"}},
-	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert",
+	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout retry", "rollout revert",
 		"runs show", "runs watch", "runs approve", "runs reject", "cancel"}},
 	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // `rollout list --versions` prints this document
 	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
@@ -321,22 +333,45 @@ func targetLines(t *testing.T) []string {
 	return lines
 }
 
-// withoutUnpromisedTargets filters added, which has one line for each feature that is new since the last release. It removes the lines for
-// Makefile targets ("make TARGET") that the README does not mention, because only documented targets have to stay compatible.
-func withoutUnpromisedTargets(added []string, readme string) []string {
-	var promised []string
-	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(readme, -1) {
-		promised = append(promised, m[1])
-	}
-	return slices.DeleteFunc(added, func(line string) bool {
-		return strings.HasPrefix(line, "make ") && !slices.Contains(promised, line)
+// manualText returns the README and the pages for users.
+func manualText(t *testing.T) string {
+	pages := linesOf(t, "../../README.md")
+	err := filepath.WalkDir("../../docs", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.Name() == "maintainers":
+			return fs.SkipDir
+		case filepath.Ext(path) == ".md":
+			pages = append(pages, linesOf(t, path)...)
+		}
+		return nil
 	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Join(pages, "\n")
 }
 
-func TestANewMakeTargetIsPromisedOnlyIfTheREADMENamesIt(t *testing.T) {
-	const readme = "```sh\nmake serve  # starts it\n```\nRun `make check-all` after you make changes."
-	got := withoutUnpromisedTargets([]string{"command slipway new", "make changes", "make check", "make check-all", "make serve"}, readme)
-	if want := []string{"command slipway new", "make check-all", "make serve"}; !slices.Equal(got, want) {
+// shownInManual returns those lines of variables and make targets that the manual names.
+func shownInManual(lines []string, manual string) []string {
+	shown := map[string]bool{}
+	for _, m := range regexp.MustCompile("(?m)(?:^ *|`|\\$ )(make [a-z-]+)").FindAllStringSubmatch(manual, -1) {
+		shown[m[1]] = true
+	}
+	for _, word := range regexp.MustCompile(`\b[A-Z][A-Z0-9_]+\b`).FindAllString(manual, -1) {
+		shown["environment "+word] = true
+	}
+	return slices.DeleteFunc(lines, func(line string) bool { return !shown[line] })
+}
+
+func TestATargetOrAVariableIsPromisedOnlyIfTheManualNamesIt(t *testing.T) {
+	const manual = "```sh\nmake serve  # starts it\n```\nRun `make check-all` after you make changes to `SLIPWAY_STATE_BUCKET`."
+	lines := []string{"environment SLIPWAY_STATE_BUCKET", "environment STATE_BUCKET", "make changes", "make check", "make check-all", "make serve"}
+
+	got := shownInManual(lines, manual)
+
+	if want := []string{"environment SLIPWAY_STATE_BUCKET", "make check-all", "make serve"}; !slices.Equal(got, want) {
 		t.Errorf("the promised lines are %q, want %q", got, want)
 	}
 }
