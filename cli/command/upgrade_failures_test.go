@@ -131,7 +131,7 @@ func (u *upgrade) overtakenRolloutIsListed() {
 		u.Errorf("the rollout has the requester %q, want the user's name", requester)
 	}
 
-	if _, stdout, _ := u.try("rollout show " + oldest); !strings.Contains(strings.ToLower(stdout), "superseded") {
+	if _, stdout, _ := u.try("runs show " + oldest); !strings.Contains(strings.ToLower(stdout), "superseded") {
 		u.Errorf("the rollout is not shown as superseded:\n%s", stdout)
 	}
 }

@@ -45,6 +45,7 @@ func useControlPlane(u *user) {
 	rejected := u.awaitApprovalOnly()
 	u.deployStacks(a.rememberRetained)
 	must(a.asCaller(ctx).Queries.LatestRollout(ctx))
+	must(a.asCaller(ctx).RolloutQueries.Board(ctx))
 	a.leaveMarksInAWS(u)
 	u.deployThroughCloudControl()
 	a.leaveLiveValues(ctx, u)

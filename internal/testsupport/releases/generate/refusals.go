@@ -4,7 +4,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"net/http"
 	"strings"
 
@@ -14,13 +13,6 @@ import (
 )
 
 // This file has the rollouts whose steps never begin, because they are rejected or overtaken.
-
-// newestRollout returns the ID of the rollout that has started last.
-func (u *user) newestRollout() string {
-	var newest []struct{ ID string }
-	check(json.Unmarshal([]byte(u.run("rollout list --limit 1 --json")), &newest))
-	return newest[0].ID
-}
 
 // awaitApprovalOnly starts a rollout whose only step waits for an approval, and returns its ID.
 func (u *user) awaitApprovalOnly() string {
@@ -32,8 +24,8 @@ func (u *user) awaitApprovalOnly() string {
 // rejectRollout leaves the audit record of a rejected approval.
 func (u *user) rejectRollout() {
 	id := u.awaitApprovalOnly()
-	u.run("rollout reject " + id + " --comment untested")
-	u.fail("rollout watch " + id)
+	u.run("runs reject " + id + " --comment untested")
+	u.fail("runs watch " + id)
 }
 
 // overtakeStep leaves a rollout whose step was waiting for its approval when a newer rollout deployed its stack.
@@ -50,7 +42,7 @@ func (u *user) overtakeStep() {
 	rollOut("second", "never")
 
 	await("the end of the older rollout", func() bool {
-		shown, _ := u.command("rollout show " + older).Output() // The exit code may be that of the rollout.
+		shown, _ := u.command("runs show " + older).Output() // The exit code may be that of the rollout.
 		return bytes.Contains(bytes.ToLower(shown), []byte("superseded"))
 	})
 	u.run("destroy --app apps/overtaken --yes")
@@ -59,7 +51,7 @@ func (u *user) overtakeStep() {
 // beginRejection rejects a waiting rollout, and leaves the run of the rejection before the planner has closed and recorded it.
 func (a *account) beginRejection(u *user, id string) {
 	a.holdingRefusal.Store(true)
-	u.run("rollout reject " + id + " --comment unrecorded")
+	u.run("runs reject " + id + " --comment unrecorded")
 	await("the planner to close the rejection", a.heldRefusal.Load)
 }
 
