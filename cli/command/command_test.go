@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -30,7 +31,7 @@ func (s *session) run(ctx context.Context, typed string, args ...string) int {
 			In: strings.NewReader(typed), InTerminal: true,
 		},
 		getenv:     func(string) string { return "" },
-		clock:      &clock.Fake{AutoAdvance: true},
+		clock:      &clocktest.Fake{AutoAdvance: true},
 		open:       func(context.Context, globalFlags) (Plane, error) { return s.plane, nil },
 		interrupts: s.interrupts,
 	}
@@ -220,7 +221,7 @@ func TestTheLiveViewIsGoneBeforeTheResultIsPrinted(t *testing.T) {
 	env := &environment{
 		streams: &views.Streams{Out: terminal, Err: terminal, In: strings.NewReader(""), Live: true},
 		getenv:  func(string) string { return "" },
-		clock:   &clock.Fake{AutoAdvance: true},
+		clock:   &clocktest.Fake{AutoAdvance: true},
 		open:    func(context.Context, globalFlags) (Plane, error) { return plane, nil },
 	}
 	if code := execute(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != exitDone {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -22,7 +23,7 @@ import (
 type groupWorld struct {
 	inProcess
 	plane *local.Plane
-	clock *clock.Fake
+	clock *clocktest.Fake
 	reads *readWatch
 }
 
@@ -32,7 +33,7 @@ func newGroupWorld(t *testing.T) groupWorld {
 }
 
 func openGroupWorld(t *testing.T) groupWorld {
-	w := groupWorld{inProcess: newInProcess(t, "{}"), clock: clock.NewFake(time.Now()), reads: &readWatch{}}
+	w := groupWorld{inProcess: newInProcess(t, "{}"), clock: clocktest.NewFake(time.Now()), reads: &readWatch{}}
 	w.openSandbox(local.Options{
 		Clock: offsetClock{offset: w.clock, zero: w.clock.Now()},
 		WrapProvider: func(p provider.Provider) provider.Provider {
@@ -65,7 +66,7 @@ func (w *groupWorld) openSandbox(o local.Options) {
 // offsetClock runs ahead of the real clock by the amount that the test has advanced a fake clock.
 type offsetClock struct {
 	clock.Real
-	offset *clock.Fake
+	offset *clocktest.Fake
 	zero   time.Time
 }
 

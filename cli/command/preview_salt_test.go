@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 func TestAPreviewOnAControlPlaneSaltsItsAssets(t *testing.T) {
@@ -74,7 +74,7 @@ func executeOn(t *testing.T, p Plane, args ...string) (int, string) {
 	var output strings.Builder
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &output}, Err: views.Stream{Writer: &output}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: skippingClock{clock.NewFake(time.Now())},
+		getenv:  func(string) string { return "" }, clock: skippingClock{clocktest.NewFake(time.Now())},
 		open: func(context.Context, globalFlags) (Plane, error) { return p, nil },
 	}
 	code := execute(t.Context(), env, args)

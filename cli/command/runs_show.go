@@ -168,9 +168,7 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 		for i, o := range r.Operations {
 			if op := run.Op(o.Operation); op != nil {
 				r.Operations[i].ConstructPath = op.ConstructPath
-				if len(op.Properties) > 0 {
-					r.Operations[i].Properties = &op.Properties
-				}
+				r.Operations[i].Properties = op.Properties
 			}
 		}
 		if view, ok := values.View(run); ok {

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/cli/views/pipeline"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -117,7 +118,7 @@ func TestADetachedDeployNamesTheConsoleAndAPendingApproval(t *testing.T) {
 }
 
 // skippingClock sleeps by moving its time.
-type skippingClock struct{ *clock.Fake }
+type skippingClock struct{ *clocktest.Fake }
 
 func (c skippingClock) Sleep(_ context.Context, d time.Duration) error {
 	c.Advance(d)

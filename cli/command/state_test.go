@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -24,7 +24,7 @@ func (k deployedProject) runInteractive(days int, typed, command string, says ..
 	var out bytes.Buffer
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &out, Terminal: true}, Err: views.Stream{Writer: &out}, In: iotest.OneByteReader(strings.NewReader(typed)), InTerminal: true},
-		getenv:  func(string) string { return "" }, clock: clock.NewFake(time.Now().AddDate(0, 0, days)), open: k.open,
+		getenv:  func(string) string { return "" }, clock: clocktest.NewFake(time.Now().AddDate(0, 0, days)), open: k.open,
 	}
 	execute(k.Context(), env, append(strings.Fields(command), "--local", "--local-dir", filepath.Join(k.dir, "local")))
 	for _, part := range says {

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // slowAnswer simulates a user who takes an hour to answer a prompt.
-type slowAnswer struct{ clock *clock.Fake }
+type slowAnswer struct{ clock *clocktest.Fake }
 
 func (a slowAnswer) Read(p []byte) (int, error) {
 	a.clock.Advance(time.Hour)
@@ -26,10 +26,10 @@ func TestACommandReportsHowLongTheUserHasWaited(t *testing.T) {
 		"--json":       {`"waitedMs": 7000`, `"durationMs": 0`},
 	} {
 		var out bytes.Buffer
-		wall := &clock.Fake{}
+		wall := &clocktest.Fake{}
 		env := &environment{
 			streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: io.Discard}, In: slowAnswer{wall}, InTerminal: true},
-			getenv:  func(string) string { return "" }, clock: &clock.Fake{AutoAdvance: true}, waited: startStopwatch(wall),
+			getenv:  func(string) string { return "" }, clock: &clocktest.Fake{AutoAdvance: true}, waited: startStopwatch(wall),
 			open: func(context.Context, globalFlags) (Plane, error) {
 				// Opening the Plane takes 7 seconds. The reported time must include them, although the run has not started yet.
 				wall.Advance(7 * time.Second)

@@ -333,7 +333,9 @@ func (u *upgrade) historyIsReadable() {
 			u.Errorf("the deployment has %d events, and its index says %d", len(stored), index.Runs[0].EventCount)
 		}
 
-		exports, _, err := states.LoadExports(u.Context(), fakeaws.Region)
+		exportsFile, err := states.Objects.Get(u.Context(), states.ExportsKey(fakeaws.Region))
+		u.check(err)
+		exports, err := state.DecodeExports(exportsFile.Body)
 		u.check(err)
 		network, _, err := states.Load(u.Context(), "network", fakeaws.Region)
 		u.check(err)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -148,7 +148,7 @@ func TestTheBoardHasTheTimeOfThePlanesClock(t *testing.T) {
 	q := &queries{board: board.Board{Tables: []board.Table{{Environments: []string{"eu"}}}}}
 	w := newWorld(t, false)
 	w.server.can.RolloutQueries = q
-	w.server.can.Clock = clock.NewFake(now)
+	w.server.can.Clock = clocktest.NewFake(now)
 
 	want := timedBoard{Board: q.board, Now: now.UnixMilli()}
 	if d := cmp.Diff(want, get[timedBoard](w, "/api/board")); d != "" {
@@ -157,7 +157,7 @@ func TestTheBoardHasTheTimeOfThePlanesClock(t *testing.T) {
 }
 
 func TestPollsReportAnExpiredRequestAndSendNoQuery(t *testing.T) {
-	w, q, now := newWorld(t, false), &queries{}, clock.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	w, q, now := newWorld(t, false), &queries{}, clocktest.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.server.can.RolloutQueries, w.server.can.Clock = q, now
 	err := eventlog.Log{Store: &w.log}.Append(t.Context(), "1",
 		eventlog.Event{Number: 1, Type: eventlog.Started, Time: now.Now()},

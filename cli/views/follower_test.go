@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -65,7 +66,7 @@ func event(runID string, wave int, id string, t runlog.EventType, second float64
 func follow(t *testing.T, s *source) (*recorder, *Follower, error) {
 	t.Helper()
 	r := &recorder{}
-	f := &Follower{Log: s, Clock: &clock.Fake{AutoAdvance: true}, Renderers: []Renderer{r}}
+	f := &Follower{Log: s, Clock: &clocktest.Fake{AutoAdvance: true}, Renderers: []Renderer{r}}
 	_, err := f.Follow(t.Context(), "d1")
 	return r, f, err
 }
@@ -154,7 +155,7 @@ func TestFollowerFindsOldEventsOfALargeRunInTime(t *testing.T) {
 			seen = shownAt
 		}
 	}}
-	f := &Follower{Log: s, Clock: &clock.Fake{AutoAdvance: true}, Renderers: []Renderer{watch}}
+	f := &Follower{Log: s, Clock: &clocktest.Fake{AutoAdvance: true}, Renderers: []Renderer{watch}}
 	if _, err := f.Follow(t.Context(), "d1"); err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +250,7 @@ func TestFollowerReadsTheLastEventsAsSoonAsItLearnsOfTheEnd(t *testing.T) {
 		s, r, ended := &source{status: runlog.StatusOpen}, &recorder{}, make(chan runlog.Header)
 		// The clock never advances, and the run log never shows that the run has ended. Only the Ended channel can make the follower
 		// finish.
-		f := &Follower{Log: s, Clock: &clock.Fake{}, Every: time.Second, Ended: ended, Renderers: []Renderer{r}}
+		f := &Follower{Log: s, Clock: &clocktest.Fake{}, Every: time.Second, Ended: ended, Renderers: []Renderer{r}}
 		go func() {
 			synctest.Wait()
 			s.events = append(s.events, event("d1", 1, "A", runlog.OpDone, 1))

@@ -120,8 +120,8 @@ type OperationDocument struct {
 	Reason        string          `json:"reason,omitempty"`
 	Error         *runlog.OpError `json:"error,omitempty"`
 	ConstructPath string          `json:"constructPath,omitempty"`
-	// Properties are the names of the changed top-level properties. It is a pointer, so that the struct stays comparable.
-	Properties *[]string `json:"properties,omitempty"`
+	// Properties are the names of the changed top-level properties.
+	Properties []string `json:"properties,omitempty"`
 	// Unfinished is true if the operation has changed its resource, but has ended before that was stable.
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Stopped is true if the status is FAILED only because the run has stopped the operation.
@@ -317,8 +317,8 @@ func (s *Streams) operations(stack string, list []OperationDocument, withPropert
 		if o.Attempt > 1 {
 			detail = strings.TrimSuffix(fmt.Sprintf("attempt %d: %s", o.Attempt, detail), ": ")
 		}
-		if withProperties && o.Properties != nil {
-			detail = texts.JoinNonEmpty("; ", strings.Join(*o.Properties, ", "), detail)
+		if withProperties && len(o.Properties) > 0 {
+			detail = texts.JoinNonEmpty("; ", strings.Join(o.Properties, ", "), detail)
 		}
 		name := addrs.InStack(stack, o.LogicalID, o.ConstructPath)
 		if s.Verbose && name != o.LogicalID {

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -27,7 +27,7 @@ import (
 // tokenService fakes STS, Cloud Control and S3. It can deny the first AssumeRole calls, as AWS does for a newly created role. It gives each
 // role session a different access key.
 type tokenService struct {
-	clock    *clock.Fake
+	clock    *clocktest.Fake
 	denials  int
 	requests []url.Values
 	// signers lists the access keys that signed the requests to services other than STS.
@@ -72,7 +72,7 @@ func (s *tokenService) RoundTrip(r *http.Request) (*http.Response, error) {
 const otherAccount = "222222222222"
 
 func rolesWorld(denials int) (*Accounts, *tokenService) {
-	s := &tokenService{clock: clock.NewFake(time.Unix(1e9, 0)), denials: denials}
+	s := &tokenService{clock: clocktest.NewFake(time.Unix(1e9, 0)), denials: denials}
 	s.clock.AutoAdvance = true
 	return &Accounts{Own: "111111111111", Clock: s.clock, Base: aws.Config{
 		Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", ""),

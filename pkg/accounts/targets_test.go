@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -79,7 +80,7 @@ func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 }
 
 func TestTheCheckOfABucketSavesThePublishersRequest(t *testing.T) {
-	clk := clock.NewFake(time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC))
 	storage, requests := respondingStorage(t, http.StatusOK, "", clk)
 	bucket := asset.Target{Account: storageAccount, Region: storageRegion, Bucket: "assets"}
 	err := errors.Join(storage.CheckTarget(t.Context(), bucket), storage.CheckTarget(t.Context(), bucket))

@@ -15,7 +15,7 @@ import (
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -129,7 +129,7 @@ func (c invariantCheck) all() {
 
 func (c invariantCheck) takenName() {
 	before := c.stored()
-	c.s.clock.(*clock.Fake).Advance(time.Second) // Some identifiers include the creation time.
+	c.s.clock.(*clocktest.Fake).Advance(time.Second) // Some identifiers include the creation time.
 	second, err := c.run(provider.Request{Properties: c.declared})
 	if err == nil && second.PhysicalID != c.id {
 		c.counts["second creates: AWS generates another identifier"]++

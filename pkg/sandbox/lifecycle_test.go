@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
 )
 
@@ -354,7 +355,7 @@ func TestCustomResourceLifecycle(t *testing.T) {
 }
 
 func TestACustomResourceHandlerTakesItsTime(t *testing.T) {
-	fake := clock.NewFake(start)
+	fake := clocktest.NewFake(start)
 	fake.AutoAdvance = true
 	b := newHarness(t, Options{Speed: 2, Clock: fake})
 	if _, err := b.direct().InvokeCustomResource(bg, CustomResourceEvent{RequestType: "Create", RequestID: "1", ServiceToken: "t", LogicalResourceID: "L", ResourceType: "Custom::T"}); err != nil {
@@ -383,7 +384,7 @@ func TestAnUpdateDoesNotLookAtOldReferencesAgain(t *testing.T) {
 
 func TestASandboxSurvivesItsProcess(t *testing.T) {
 	dir := t.TempDir()
-	fake := clock.NewFake(start)
+	fake := clocktest.NewFake(start)
 	b := openHarness(t, dir, Options{Clock: fake})
 	id, _ := b.mustCreate("AWS::SQS::Queue", `{"QueueName":"q"}`)
 	token, err := b.start("AWS::SNS::Topic", `{"TopicName":"t"}`, "tok")

@@ -12,7 +12,7 @@ import (
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // start is when the fake clocks of these tests begin.
@@ -23,7 +23,7 @@ type harness struct {
 	t     testing.TB
 	s     *Sandbox
 	url   string
-	clock *clock.Fake
+	clock *clocktest.Fake
 	cc    *cloudcontrol.Client
 }
 
@@ -34,10 +34,10 @@ func newHarness(t testing.TB, opts Options) *harness {
 
 func openHarness(t testing.TB, dir string, opts Options) *harness {
 	t.Helper()
-	b := &harness{t: t, clock: clock.NewFake(start)}
+	b := &harness{t: t, clock: clocktest.NewFake(start)}
 	if opts.Clock == nil {
 		opts.Clock = b.clock
-	} else if fake, ok := opts.Clock.(*clock.Fake); ok {
+	} else if fake, ok := opts.Clock.(*clocktest.Fake); ok {
 		b.clock = fake
 	}
 	if opts.Seed == 0 {

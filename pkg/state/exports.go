@@ -79,14 +79,9 @@ const (
 	maxConcurrentReads = 16
 )
 
-// LoadExports returns the exports index of a region and its ETag. It rebuilds a missing or damaged index in memory from that region's
-// state files. The ETag is then that of the damaged file, or "".
-func (s *Store) LoadExports(ctx context.Context, region string) (*ExportsIndex, string, error) {
-	return s.loadExports(ctx, region, Ref{})
-}
-
-// loadExports is like LoadExports. If it has to rebuild the index, it does not read the state of the stack "known", because the caller
-// already has that stack's exports.
+// loadExports returns the exports index of a region and its ETag. It rebuilds a missing or damaged index in memory from that region's
+// state files. The ETag is then that of the damaged file, or "". A rebuild does not read the state of the stack "known", because the
+// caller already has that stack's exports.
 func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*ExportsIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {

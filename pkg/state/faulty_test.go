@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -71,9 +71,9 @@ func (f *faulty) try(c intercept.Call, do func(objectstore.Store) error) error {
 var start = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
 // newStore returns an empty store, its fault injector, and the clock.
-func newStore(t *testing.T) (*Store, *faulty, *clock.Fake) {
+func newStore(t *testing.T) (*Store, *faulty, *clocktest.Fake) {
 	t.Helper()
-	clk := clock.NewFake(start)
+	clk := clocktest.NewFake(start)
 	clk.AutoAdvance = true
 	f := &faulty{Store: &memory.Objects{Now: clk.Now}}
 	return &Store{Objects: intercept.Objects(f.call), Clock: clk}, f, clk

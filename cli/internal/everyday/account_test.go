@@ -26,7 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 const region = "us-east-1"
@@ -37,7 +37,7 @@ type account struct {
 	t            *testing.T
 	id, dir, url string
 	emulator     string
-	clock        *clock.Fake
+	clock        *clocktest.Fake
 	slow         *slow.Account
 	// parents is in front of the other layers, where calls still overlap.
 	parents *slow.Parents
@@ -67,7 +67,7 @@ func newAccount(t *testing.T, emulator string) *account {
 		t: t, id: fmt.Sprintf("10%010d", crc32.ChecksumIEEE([]byte(t.Name()))), dir: t.TempDir(), emulator: emulator,
 		// This clock advances to the signing time of each request. Start it an hour ahead of real time, so that the test's own requests,
 		// which are signed with the real time, don't advance it.
-		clock: clock.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)),
+		clock: clocktest.NewFake(time.Now().UTC().Add(time.Hour).Truncate(time.Second)),
 		log:   must(os.Create(filepath.Join(logs(t), filepath.Base(t.Name())+".log"))),
 	}
 	t.Cleanup(func() { a.log.Close() })

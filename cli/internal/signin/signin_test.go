@@ -16,7 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 func TestTheConfiguredEndpointAndDurationApplyToAProfilesCalls(t *testing.T) {
@@ -45,7 +45,7 @@ func TestTheConfiguredEndpointAndDurationApplyToAProfilesCalls(t *testing.T) {
 }
 
 func TestCredentialsAreRenewedInTime(t *testing.T) {
-	clk := clock.NewFake(time.Unix(1e9, 0))
+	clk := clocktest.NewFake(time.Unix(1e9, 0))
 	var failure, ended error
 	s := &session{clock: clk, ended: func(err error) { ended = err }}
 	s.source = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {

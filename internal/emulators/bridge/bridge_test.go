@@ -14,14 +14,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // bridgeFixture is a test fixture: a Bridge with a fake clock, and a Lambda function that uses the test binary as its "bootstrap" executable.
 type bridgeFixture struct {
 	*testing.T
 	bridge   *Bridge
-	clock    *clock.Fake
+	clock    *clocktest.Fake
 	function Function
 	// arrived receives a name whenever the function's process pauses. The name says where it has paused.
 	arrived chan string
@@ -35,7 +35,7 @@ func newBridgeFixture(t *testing.T, opts Options, environment ...string) *bridge
 	if err != nil {
 		t.Fatal(err)
 	}
-	tr := &bridgeFixture{T: t, clock: clock.NewFake(time.Now()), arrived: make(chan string, 100), opened: make(chan struct{})}
+	tr := &bridgeFixture{T: t, clock: clocktest.NewFake(time.Now()), arrived: make(chan string, 100), opened: make(chan struct{})}
 	gate := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		tr.arrived <- strings.TrimPrefix(r.URL.Path, "/")
 		select {

@@ -30,7 +30,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 const guarded = "111122223333"
@@ -206,7 +206,7 @@ func TestAFunctionIsLimitedToItsRolesPermissions(t *testing.T) {
 	gateway.Guard()
 	b := new(Bridge)
 	gateway.Record(b)
-	now := clock.NewFake(time.Now())
+	now := clocktest.NewFake(time.Now())
 	gateway.guard.clock = now
 	endpoint, err := gateway.Endpoint("worker")
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // acceptAll accepts every request, with a response that SDK clients can parse.
@@ -120,7 +120,7 @@ func TestCallsFailUntilANewResourceHasPropagated(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				clk := clock.NewFake(time.Unix(1e9, 0))
+				clk := clocktest.NewFake(time.Unix(1e9, 0))
 				p.Eventually(seed, 10, clk)
 				cfg := aws.Config{
 					Region: "us-east-1", BaseEndpoint: aws.String(p.URL()), Credentials: credentials.NewStaticCredentialsProvider("testing", "testing", ""),
@@ -176,7 +176,7 @@ func TestListsShowNewResourcesAfterADelay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		clk := clock.NewFake(time.Unix(1e9, 0))
+		clk := clocktest.NewFake(time.Unix(1e9, 0))
 		p.Eventually(seed, 10, clk)
 		client := iam.NewFromConfig(aws.Config{Region: "us-east-1", BaseEndpoint: aws.String(p.URL()), Credentials: credentials.NewStaticCredentialsProvider("testing", "testing", "")})
 		shown := func() int {

@@ -56,7 +56,7 @@ func (w *world) count() {
 		runs, err := w.planes["planner"].Engine.Log.ListRuns(w.Context(), runlog.Filter{})
 		w.must(err)
 		for _, h := range runs {
-			history, err := w.executor.History(w.Context(), executions+h.Execution, 0)
+			history, err := w.executor.Store.History(w.Context(), executions+h.Execution, 0)
 			if err != nil || h.Inline {
 				// Skip the runs of the previous deploy. Also skip a stack's run if it shares the Step Functions execution of the whole deployment,
 				// so that the execution is not counted twice.

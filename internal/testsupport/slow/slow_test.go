@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // step is a call that is made some time after the previous step.
@@ -141,7 +141,7 @@ func TestWhatTakesTime(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { _ = proxy.Close() })
-			clk := clock.NewFake(time.Unix(1e9, 0))
+			clk := clocktest.NewFake(time.Unix(1e9, 0))
 			account := New(proxy, clk)
 			account.SetQuotas(NewAccount())
 			for i, s := range steps {

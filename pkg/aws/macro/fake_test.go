@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
 	"github.com/slipway-cdk/slipway/pkg/aws/macro/macrotest"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // addresses is a fake macro.Templates, the interface that provides URLs for large templates.
@@ -25,7 +25,7 @@ func (a *addresses) URL(_ context.Context, key string) (string, error) {
 type bench struct {
 	service   *macrotest.Service
 	templates *addresses
-	clock     *clock.Fake
+	clock     *clocktest.Fake
 	expander  *macro.Expander
 	// reasons has the failure reason of each attempt's change set. An empty string means success.
 	reasons []string
@@ -35,7 +35,7 @@ type bench struct {
 }
 
 func newBench(processed string) *bench {
-	b := &bench{calls: map[string]int{}, templates: &addresses{}, clock: clock.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))}
+	b := &bench{calls: map[string]int{}, templates: &addresses{}, clock: clocktest.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))}
 	b.clock.AutoAdvance = true
 	b.service = &macrotest.Service{Polls: 2, Around: b.around, Macro: func(_ *cloudformation.CreateChangeSetInput, n int) (string, string) {
 		if n <= len(b.reasons) && b.reasons[n-1] != "" {

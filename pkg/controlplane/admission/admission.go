@@ -369,7 +369,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	roles := map[string]*run.Role{}
 	desk := submit.Desk{
 		Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID,
-		Accounts: &submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage, ListAssetUses: true,
+		Accounts: submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage, ListAssetUses: true,
 	}
 	group, err := a.impliedPreview(ctx, sub, collections.Map(stacks, desk.Place))
 	if err != nil {

@@ -12,7 +12,6 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -127,7 +126,7 @@ func (n *Notifier) RolloutApproval(ctx context.Context, detail any) {
 // RolloutOutcome sends the notifications for the end of a rollout or a revert.
 func (n *Notifier) RolloutOutcome(ctx context.Context, o announce.Outcome) {
 	both := notification{Time: n.Clock.Now(), DetailType: "Rollout Finished", message: n.outcomeMessage(o)}
-	both.attributes = about(kindRollout, *cmp.Or(o.Stacks, new([]runlog.StackRef)))
+	both.attributes = about(kindRollout, o.Stacks)
 	if o.RevertedTo != "" {
 		both.Kind = kindRevert
 		both.DetailType = "Revert Finished"

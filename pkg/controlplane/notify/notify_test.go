@@ -17,7 +17,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -26,7 +26,7 @@ import (
 // world records what a Notifier sends.
 type world struct {
 	*Notifier
-	clock              *clock.Fake
+	clock              *clocktest.Fake
 	objects            *memory.Objects
 	events             []string
 	messages           []message
@@ -39,7 +39,7 @@ type world struct {
 var web = runlog.StackRef{Account: "444455556666", Region: "eu-west-1", Name: "web"}
 
 func newWorld() *world {
-	w := &world{clock: clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)), objects: &memory.Objects{}}
+	w := &world{clock: clocktest.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)), objects: &memory.Objects{}}
 	w.Notifier = &Notifier{
 		Bus: "team", Topic: "topic", Objects: w.objects, Runs: &memory.RunLog{}, Clock: w.clock,
 		Machine: arn.ARN{Partition: "aws", Service: "states", Region: "us-east-1", AccountID: "111122223333", Resource: "stateMachine:prod-run"},

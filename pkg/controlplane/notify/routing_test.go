@@ -70,8 +70,8 @@ func (w *world) sendEachKind(t *testing.T, stack string) []string {
 		{Type: runlog.RunFinished, Command: tasks.Drift, Audit: by, Counts: &runlog.Counts{Drifted: 1}},
 	})
 	w.RolloutApproval(ctx, announce.Notice{Stacks: stacks})
-	w.RolloutOutcome(ctx, announce.Outcome{Stacks: &stacks})
-	w.RolloutOutcome(ctx, announce.Outcome{Stacks: &stacks, RevertedTo: "r0"})
+	w.RolloutOutcome(ctx, announce.Outcome{Stacks: stacks})
+	w.RolloutOutcome(ctx, announce.Outcome{Stacks: stacks, RevertedTo: "r0"})
 	if err := w.PreviewExpiring(ctx, schedule.Expiring{Stacks: stacks, Expires: w.clock.Now().Add(time.Hour)}); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -30,7 +30,7 @@ func TestDriftListsOnlyTheChecksThatHaveStarted(t *testing.T) {
 	}
 	denied := errors.New("denied")
 	var inputs []string
-	e := &run.Engine{Objects: objects, States: states, Log: &memory.RunLog{}, Clock: clock.NewFake(time.Unix(1e9, 0))}
+	e := &run.Engine{Objects: objects, States: states, Log: &memory.RunLog{}, Clock: clocktest.NewFake(time.Unix(1e9, 0))}
 	e.Start = func(_ context.Context, _ string, input []byte) error {
 		inputs = append(inputs, string(input))
 		if len(inputs) == 1 {

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 const bucket = "slipway-uploads-123456789012-eu-west-1"
@@ -63,7 +63,7 @@ func (f *fakes) StartExecution(_ context.Context, in *sfn.StartExecutionInput, _
 func newTrigger(f *fakes) *Trigger {
 	return &Trigger{
 		Objects: f, Executions: f, Bucket: bucket, Account: "123456789012", Machine: "arn:aws:states:eu-west-1:123456789012:stateMachine:slipway-run",
-		Clock: clock.NewFake(time.Date(2026, 11, 30, 0, 0, 0, 0, time.UTC)), Logger: slog.New(slog.DiscardHandler),
+		Clock: clocktest.NewFake(time.Date(2026, 11, 30, 0, 0, 0, 0, time.UTC)), Logger: slog.New(slog.DiscardHandler),
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 // expiring is a bucket whose lifecycle expires every object on the first of January.
@@ -38,7 +38,7 @@ func TestAnExpiringObjectIsUploadedAgain(t *testing.T) {
 			{time.Date(2026, 12, 26, 0, 0, 0, 0, time.UTC), true},
 			{time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC), true},
 		} {
-			client := Client{API: expiring{bucket}, Bucket: "uploads", Owner: "me", PartSize: 5000, Clock: clock.NewFake(c.now)}
+			client := Client{API: expiring{bucket}, Bucket: "uploads", Owner: "me", PartSize: 5000, Clock: clocktest.NewFake(c.now)}
 			body := strings.Repeat("x", size)
 			out, err := client.File(t.Context(), "key", strings.NewReader(body), int64(size), "digest", nil)
 			if err != nil || out.Present == c.sent {

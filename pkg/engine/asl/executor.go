@@ -284,12 +284,6 @@ func (e *Executor) Describe(ctx context.Context, arn string) (Execution, error) 
 	return e.Store.Get(ctx, arn)
 }
 
-// History returns the events of an execution that follow the given event ID. Pass 0 to get all events. The latest events of a running
-// execution may not be recorded yet.
-func (e *Executor) History(ctx context.Context, arn string, after int64) ([]Event, error) {
-	return e.Store.History(ctx, arn, after)
-}
-
 // Stop aborts an execution, even one that another process runs, and returns once StatusAborted is recorded. Function invocations in
 // progress are allowed to finish, and their responses are discarded. An execution that has already ended is not changed. If errorName
 // exceeds 256 characters or cause exceeds 32768, Stop returns an *APIError with CodeValidation.

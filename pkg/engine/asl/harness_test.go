@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
@@ -52,13 +53,13 @@ func echo(_ context.Context, payload []byte) ([]byte, error) { return payload, n
 // jumpingClock is a clock whose Sleep returns immediately. Each call advances the clock by the requested duration and records that
 // duration.
 type jumpingClock struct {
-	*clock.Fake
+	*clocktest.Fake
 	mu    sync.Mutex
 	slept []time.Duration
 }
 
 func newJumpingClock() *jumpingClock {
-	c := &jumpingClock{Fake: clock.NewFake(start)}
+	c := &jumpingClock{Fake: clocktest.NewFake(start)}
 	c.AutoAdvance = true
 	return c
 }
@@ -130,7 +131,7 @@ func execute(t testing.TB, definition, input string, f functions) (asl.Execution
 
 func historyOf(t testing.TB, e *asl.Executor, arn string) []asl.Event {
 	t.Helper()
-	events, err := e.History(t.Context(), arn, 0)
+	events, err := e.Store.History(t.Context(), arn, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -176,9 +177,9 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 		c.startByHand(x.Name(), x)
 		pose := func(subject, runID string) {
 			for n := range 12 {
-				c.startByHand(run.ExecutionName(fmt.Sprint(subject, "-", n), runlog.CommandDeploy, runID), object{"runId": runID, "decision": 999})
+				c.startByHand(execution.Name(fmt.Sprint(subject, "-", n), runlog.CommandDeploy, runID), object{"runId": runID, "decision": 999})
 			}
-			c.startByHand(run.ExecutionName(subject+"x", runlog.CommandDeploy, runID), object{"runId": runID})
+			c.startByHand(execution.Name(subject+"x", runlog.CommandDeploy, runID), object{"runId": runID})
 			other := run.UploadExecution{RunID: runID, Command: runlog.CommandDestroy, Upload: x.Upload}
 			c.startByHand(other.Name(), other)
 		}
@@ -192,7 +193,7 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 				once.Do(func() { // the stack's run exists, and its execution does not
 					child := c.children(id)["web"]
 					equal(c, "", child.Execution, "the name of an execution that has not started: %v")
-					c.startByHand(run.ExecutionName("web", runlog.CommandDeploy, child.RunID), object{"runId": child.RunID, "decision": 999})
+					c.startByHand(execution.Name("web", runlog.CommandDeploy, child.RunID), object{"runId": child.RunID, "decision": 999})
 					pose("web", child.RunID)
 				})
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -49,7 +50,7 @@ func (c *company) consoleAfter(do func()) (shown console) {
 		}
 		cause, _, _ := strings.Cut(x.Cause, ". Run slipway diagnose ")
 		shown.rows = append(shown.rows, strings.TrimSpace(name[1]+" "+string(x.Status)+" "+cause))
-		shown.histories += strings.ReplaceAll(string(encoded(must(c.x.History(c.Context(), x.ARN, 0))(c))), `\"`, `"`)
+		shown.histories += strings.ReplaceAll(string(encoded(must(c.x.Store.History(c.Context(), x.ARN, 0))(c))), `\"`, `"`)
 	}
 	slices.Sort(shown.rows)
 	shown.rows = slices.Compact(shown.rows)
@@ -100,7 +101,7 @@ func TestTheExecutionsTellWhatWasDeployedAndWhyItFailed(t *testing.T) {
 		},
 		"a name that is too long is whole in the history": {
 			func(c *company) { c.requestDeploy(admin, long, two(value)) },
-			[]string{strings.TrimSuffix(run.ExecutionName(long, runlog.CommandDeploy, someRunID), "-deploy-"+someRunID) + " SUCCEEDED"},
+			[]string{strings.TrimSuffix(execution.Name(long, runlog.CommandDeploy, someRunID), "-deploy-"+someRunID) + " SUCCEEDED"},
 			[]string{`"stack":"` + long + `"`},
 		},
 		"an upload that an approver rejects": {

@@ -100,9 +100,9 @@ func TestAChainOfStacks(t *testing.T) {
 		if imports := w.record("Two").Imports; len(imports) != 1 || imports[0].SourceStack != "One" || imports[0].ExportName != "one" {
 			t.Errorf("imports of Two: %+v", imports)
 		}
-		x, _, err := w.states.LoadExports(context.Background(), region)
-		if err != nil || x.Exports["one"].ProducerStack != "One" || x.Exports["two"].Value != w.record("Two").Resources["B"].PhysicalID {
-			t.Errorf("exports %+v, %v", x, err)
+		exports := w.indexedExports()
+		if exports["one"].ProducerStack != "One" || exports["two"].Value != w.record("Two").Resources["B"].PhysicalID {
+			t.Errorf("exports %+v", exports)
 		}
 		if !twice && w.published["code"] != 1 {
 			t.Errorf("published %v", w.published)

@@ -9,7 +9,7 @@
 //   - [Engine.Admit] turns an upload into a run, in a control plane. Elsewhere the caller uses [Engine.Submit].
 //   - Open takes the stack's lock, plans, and stores the plan.
 //   - Next merges the results of the last wave into the state, and chooses the next wave.
-//   - [Engine.Provision] executes one operation on one resource, and [Engine.Publish] publishes one asset.
+//   - Provision executes one operation on one resource, and [Engine.Publish] publishes one asset.
 //   - Close saves the outputs, ends the run and releases the lock.
 //   - [Engine.Settle] recovers a run whose execution has died, and [Engine.Sweep] looks for such runs.
 //

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
-	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
@@ -154,11 +153,6 @@ func NewRunID(now time.Time) string {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return state.DeploymentRunID(now, binary.BigEndian.Uint32(b[:]))
-}
-
-// ExecutionName returns the name of a run's execution.
-func ExecutionName(subject string, command runlog.Command, runID string) string {
-	return execution.Name(subject, command, runID)
 }
 
 // Submit stores a deployment's request and header. The caller then starts the execution that the header names. The error is a

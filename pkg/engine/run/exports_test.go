@@ -1,10 +1,13 @@
 package run_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -42,11 +45,19 @@ func imported(t *testing.T) *world {
 	return w
 }
 
+// indexedExports returns the entries of the stored exports index, or nil if there is no index.
+func (w *world) indexedExports() map[string]state.Export {
+	obj, err := w.states.Objects.Get(w.Context(), w.states.ExportsKey(region))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	return must(state.DecodeExports(must(obj, err)(w).Body))(w).Exports
+}
+
 // exported: there are so many exports.
 func exported(n int) so {
 	return func(w *world, _ runlog.Header) string {
-		x, _, err := w.states.LoadExports(w.Context(), region)
-		return unlike("exports", n, len(must(x, err)(w).Exports))
+		return unlike("exports", n, len(w.indexedExports()))
 	}
 }
 

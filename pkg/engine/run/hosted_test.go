@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -46,7 +47,7 @@ func onControlPlane(t *testing.T, test func(h *hosted)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		h := &hosted{world: newWorld(t), throttled: map[string]time.Time{}}
-		h.clk, h.cloud.clk = clock.NewFake(time.Now()), clock.Real{}
+		h.clk, h.cloud.clk = clocktest.NewFake(time.Now()), clock.Real{}
 		e := h.engine
 		e.Objects = intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
 			if h.throttles("S3") {

@@ -173,10 +173,10 @@ func TestNestedStacksSideBySideAreEachRolledBackWithWhatTheyPublish(t *testing.T
 	bad := version("2", object{"Bad": with(showing("x"), object{"DependsOn": []any{"A", "B"}})})
 	w.failed(w.finish(w.submitApp(bad)))
 	w.succeeded(w.rollBackApp())
-	index := found(w.states.LoadExports(t.Context(), region))(t)
+	exports := w.indexedExports()
 	for _, id := range []string{"A", "B"} {
 		rec := w.record("App~" + id)
-		same(w, "output, export and imports of "+id, []any{"1", "1", 1}, []any{rec.Outputs["O"], index.Exports[id].Value, len(rec.Imports)})
+		same(w, "output, export and imports of "+id, []any{"1", "1", 1}, []any{rec.Outputs["O"], exports[id].Value, len(rec.Imports)})
 	}
 	w.failed(w.finish(w.submitApp(bad)))
 	w.succeeded(w.finish(w.submitApp(version("2", object{}))))

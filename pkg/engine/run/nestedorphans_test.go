@@ -48,9 +48,7 @@ func TestARollbackIsCompleteWhateverANewNestedStackRetains(t *testing.T) {
 				same(w, "the state of the stack that retains nothing", nil, w.record("App~Kid"))
 				rec := w.record("App~Kid~Kid")
 				same(w, "the resources, orphans and outputs of the innermost stack", []int{0, 1, 0}, []int{len(rec.Resources), len(rec.Orphans), len(rec.Outputs)})
-				if index, _, err := w.states.LoadExports(t.Context(), region); err == nil {
-					equal(w, 0, len(index.Exports), "the index has %d exports")
-				}
+				equal(w, 0, len(w.indexedExports()), "the index has %d exports")
 			}
 			w.cloud.forget()
 			w.succeeded(w.deployAll(w.retaining(0)), lives(5))

@@ -88,7 +88,7 @@ func TestAThrottledWideWaveContinuesInSuccessorsBeforeItsHistoryIsFull(t *testin
 		h.succeeded(stack, did(counts{Created: 15}))
 		total := 0
 		for _, x := range must(h.x.Store.List(h.Context(), asl.Query{}))(h) {
-			n := len(must(h.x.History(h.Context(), x.ARN, 0))(h))
+			n := len(must(h.x.Store.History(h.Context(), x.ARN, 0))(h))
 			total += n
 			if n > 14000 {
 				h.Errorf("execution %s has %d events, more than the planner allows", x.Name, n)

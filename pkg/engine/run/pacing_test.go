@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/pace"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -60,7 +61,7 @@ func wideTemplate(w *world, n int) (object, *strictService) {
 
 // unpaced counts the refusals that n creations meet which only know their own failures.
 func unpaced(n int) int {
-	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	s := &strictService{clk: clk}
 	due := map[string]time.Time{}
 	tries := map[string]int{}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -181,7 +182,7 @@ func TestASweepEmptiesTheVaultsOfADayAgo(t *testing.T) {
 	}{{closed, runlog.StatusClosed}, {open, runlog.StatusOpen}, {headerless, ""}, {another, ""}, {young, runlog.StatusClosed}, {old, runlog.StatusClosed}} {
 		if r.status != "" {
 			h := runlog.Header{RunID: r.id, Kind: runlog.KindStack, Command: runlog.CommandDeploy, Stack: stackRef(r.id), Root: r.id, Status: r.status, Owner: "x@" + r.id}
-			h.Execution = run.ExecutionName(h.Stack.Name, h.Command, h.RunID)
+			h.Execution = execution.Name(h.Stack.Name, h.Command, h.RunID)
 			must(w.log.CreateRun(ctx, h))(t)
 			w.machines[h.Execution] = &machine{w: w, name: h.Execution, runID: r.id}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -175,7 +176,7 @@ func TestAWaitForAnotherProcessUsesRealTime(t *testing.T) {
 	w := newWorld(t)
 	a := w.withOwnExecution(row())
 	began := w.clk.Now()
-	outside := clock.NewFake(began)
+	outside := clocktest.NewFake(began)
 	w.engine.Outside, outside.AutoAdvance = outside, true
 	w.lock("App", `{"owner":"them"}`)
 	w.submitDeploy(row(), func(o *run.Options) { o.WaitForLock = 60 }).step()

@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -33,7 +34,7 @@ type world struct {
 	stores
 	services
 	base   *testworld.World
-	clk    *clock.Fake
+	clk    *clocktest.Fake
 	faults *faults
 	cloud  *cloud
 	engine *run.Engine
@@ -72,7 +73,7 @@ func newWorld(t testing.TB, title ...any) *world {
 		t = titled{t, fmt.Sprint(title...)}
 	}
 	w := &world{
-		clk: clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)), faults: &faults{},
+		clk: clocktest.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)), faults: &faults{},
 		machines: map[string]*machine{}, unstartable: map[string]run.Refusal{}, deadHolders: map[string]bool{},
 		services: services{published: map[string]int{}, unpublishable: map[string]error{}, ssm: map[string]string{}},
 	}
@@ -183,7 +184,7 @@ func (w *world) submit(o order) *machine {
 		RunID: id, Kind: runlog.KindStack, Command: o.command, Stack: stackRef(o.stack), Root: id, Owner: state.Owner(caller, id),
 		Status: runlog.StatusNew, CreatedAt: w.clk.Now(),
 	}
-	h.Execution = run.ExecutionName(o.stack, o.command, id)
+	h.Execution = execution.Name(o.stack, o.command, id)
 	must(w.log.CreateRun(w.Context(), h))(w)
 	return w.start(h.Execution, id)
 }

@@ -77,7 +77,7 @@ func TestAnotherAccountUsesOnboardedStorageIfItsRoleSeesIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d, checker := desk(), &checked{err: c.err}
-			d.OwnStorage, d.Engine.AssetTargets, d.Accounts = true, checker, &Accounts{ByStack: map[string]*run.Role{"A": &role}}
+			d.OwnStorage, d.Engine.AssetTargets, d.Accounts = true, checker, Accounts{ByStack: map[string]*run.Role{"A": &role}}
 			req, err := d.Prepare(t.Context(), nil, []*assembly.Stack{stack}, run.Submission{Command: runlog.CommandDeploy})
 			if checker.role != role || (err != nil) != (c.want == "") {
 				t.Fatalf("checked as %+v: %v", checker.role, err)

@@ -33,7 +33,7 @@ type Desk struct {
 	// Role is the role for the stacks' calls to AWS. If it is nil, they use the credentials of the process.
 	Role *run.Role
 	// Accounts has the roles that replace Role in individual accounts. It may be nil.
-	Accounts *Accounts
+	Accounts Accounts
 	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions that have it. It does not apply to a stack
 	// that keeps the storage of cdk bootstrap.
 	OwnStorage bool
@@ -45,7 +45,7 @@ type Desk struct {
 	CreatedAt time.Time
 }
 
-// Accounts holds the settings of individual accounts. Desk has a pointer to it, so that Desk values remain comparable.
+// Accounts holds the settings of individual accounts.
 type Accounts struct {
 	// Roles are the ARNs of roles by account. An empty ARN means no role.
 	Roles map[string]string
@@ -220,9 +220,6 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 }
 
 func (d Desk) role(s *assembly.Stack) *run.Role {
-	if d.Accounts == nil {
-		return d.Role
-	}
 	if role, chosen := d.Accounts.ByStack[s.ID]; chosen {
 		return role
 	}

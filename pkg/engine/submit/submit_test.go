@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -26,7 +26,7 @@ import (
 var now = time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 
 func desk() Desk {
-	clk := clock.NewFake(now)
+	clk := clocktest.NewFake(now)
 	return Desk{Engine: &run.Engine{Objects: &memory.Objects{Now: clk.Now}, Clock: clk}, Account: "111111111111", Region: "eu-west-1", Holder: "process-1"}
 }
 

@@ -3,11 +3,13 @@ package clock
 import (
 	"testing"
 	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 func TestASteadyClockNeverGoesBack(t *testing.T) {
 	start := time.Date(2026, 10, 25, 2, 59, 0, 0, time.UTC)
-	source := NewFake(start)
+	source := clocktest.NewFake(start)
 	s := NewSteady(source)
 	for _, step := range []struct {
 		what string
@@ -30,7 +32,7 @@ func TestASteadyClockNeverGoesBack(t *testing.T) {
 
 func TestASteadyClockAdvancesToTheTimeOfAnotherProcess(t *testing.T) {
 	start := time.Date(2026, 10, 25, 2, 0, 0, 0, time.UTC)
-	source := NewFake(start)
+	source := clocktest.NewFake(start)
 	s := NewSteady(source)
 	s.AtLeast(start.Add(-time.Minute))
 	if got := s.Now(); !got.Equal(start) {

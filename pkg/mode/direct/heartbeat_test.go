@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/mode/inprocess"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -30,7 +31,7 @@ func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *heartbeater {
 }
 
 // pass advances the server's clock and a process's clock in steps, so that the process keeps sending heartbeats.
-func pass(d time.Duration, server, own *clock.Fake) {
+func pass(d time.Duration, server, own *clocktest.Fake) {
 	for ; d > 0; d -= heartbeatInterval {
 		server.Advance(heartbeatInterval)
 		own.Advance(heartbeatInterval) // wakes the heartbeat goroutine
@@ -40,7 +41,7 @@ func pass(d time.Duration, server, own *clock.Fake) {
 	}
 }
 
-func begin(t *testing.T, p *heartbeater, clk *clock.Fake) {
+func begin(t *testing.T, p *heartbeater, clk *clocktest.Fake) {
 	t.Helper()
 	if err := p.Begin(t.Context()); err != nil {
 		t.Fatal(err)
@@ -51,9 +52,9 @@ func begin(t *testing.T, p *heartbeater, clk *clock.Fake) {
 }
 
 func TestAProcessIsAliveWhileItSendsHeartbeatsDespiteClockSkew(t *testing.T) {
-	server := clock.NewFake(noon)
+	server := clocktest.NewFake(noon)
 	b := bucket(t, server)
-	slow, quick := clock.NewFake(noon.Add(-time.Hour)), clock.NewFake(noon.Add(10*time.Minute))
+	slow, quick := clocktest.NewFake(noon.Add(-time.Hour)), clocktest.NewFake(noon.Add(10*time.Minute))
 	one, other := machine(t, b, slow), machine(t, b, quick)
 	begin(t, one, slow)
 	begin(t, other, quick)
@@ -81,7 +82,7 @@ func TestAProcessIsAliveWhileItSendsHeartbeatsDespiteClockSkew(t *testing.T) {
 }
 
 func TestAProcessThatExitsCleanlyIsDeadImmediately(t *testing.T) {
-	server := clock.NewFake(noon)
+	server := clocktest.NewFake(noon)
 	b := bucket(t, server)
 	one, other := machine(t, b, server), machine(t, b, server)
 	begin(t, one, server)
@@ -100,7 +101,7 @@ func TestAProcessThatExitsCleanlyIsDeadImmediately(t *testing.T) {
 }
 
 func TestAKilledProcessOfThisMachineIsDeadAtOnceAndStaysDead(t *testing.T) {
-	server := clock.NewFake(noon)
+	server := clocktest.NewFake(noon)
 	b := bucket(t, server)
 	dir := t.TempDir()
 	process, err := inprocess.OpenProcess(dir, "")
@@ -140,7 +141,7 @@ func (c *counting) Do(*http.Request) (*http.Response, error) {
 }
 
 func TestASuspendedProcessSendsNoMoreRequests(t *testing.T) {
-	server, own := clock.NewFake(noon), clock.NewFake(noon)
+	server, own := clocktest.NewFake(noon), clocktest.NewFake(noon)
 	b := bucket(t, server)
 	p := machine(t, b, own)
 	next := &counting{}

@@ -163,7 +163,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	submitter := submission.Desk{
 		Engine: p.Engine, Account: p.Account, Region: p.Region, Holder: p.Holder.Name(), OwnStorage: p.OwnStorage,
-		Role: p.Role, Accounts: &submission.Accounts{Roles: p.Roles},
+		Role: p.Role, Accounts: submission.Accounts{Roles: p.Roles},
 	}
 	var before errgroup.Group
 	if p.Announce != nil {

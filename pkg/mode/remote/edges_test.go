@@ -14,8 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -30,7 +31,7 @@ func (idleStarter) Running(context.Context, string, []byte) (bool, error) { retu
 func TestSubmitTimesOutIfTheRunNeverStarts(t *testing.T) {
 	w := newWorld(t)
 	p := w.as(ann)
-	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	clk.AutoAdvance = true
 	p.Clock = clk
 	p.Start = idleStarter{}
@@ -47,7 +48,7 @@ func TestAnExecutionThatIsNotTheRunsOwnIsRefused(t *testing.T) {
 	id := run.NewRunID(time.Now())
 	good := run.PlannerInput{
 		Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &run.UploadRef{Key: "inbox/web/app.zip"},
-		Execution: run.ExecutionName("deployment", runlog.CommandDeploy, id),
+		Execution: execution.Name("deployment", runlog.CommandDeploy, id),
 	}
 	for name, change := range map[string]func(*run.PlannerInput){
 		"no run id":       func(in *run.PlannerInput) { in.RunID = "../../policy" },

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 	"github.com/slipway-cdk/slipway/pkg/engine/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -74,7 +74,7 @@ func TestAPlainArchiveInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T
 	w.bucket.Store(key, []byte("a later version, with a notice of its own"))
 	tr := &trigger.Trigger{
 		Objects: w.bucket, Executions: stepFunctions{w}, Notices: w.plane.Engine.Objects, Bucket: "uploads", Account: sandbox.DefaultAccount,
-		Machine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run", Clock: clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)), Logger: w.quiet(),
+		Machine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run", Clock: clocktest.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)), Logger: w.quiet(),
 	}
 	var e trigger.Event
 	e.Time = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider/providertest"
@@ -55,7 +56,7 @@ func open(endpoint string, clk clock.Clock) *cloudcontrol.Provider {
 // TestConformance runs the lifecycle of resources through the real Cloud Control client, with both slow and instant operations.
 func TestConformance(t *testing.T) {
 	t.Run("operations take time", func(t *testing.T) {
-		clk := clock.NewFake(start)
+		clk := clocktest.NewFake(start)
 		endpoint := serve(t, sandbox.Options{Speed: 1, Clock: clk})
 		providertest.Run(t, subject(endpoint, clk, clk.Advance), sample.Of(t, cases(t)))
 	})
@@ -190,7 +191,7 @@ func cases(t testing.TB) []providertest.Case {
 
 // Deleting a resource that was already deleted with its parent succeeds, so Slipway need not know which deletes cascade.
 func TestDeletingTheChildOfADeletedParentSucceeds(t *testing.T) {
-	clk := clock.NewFake(start)
+	clk := clocktest.NewFake(start)
 	p := open(serve(t, sandbox.Options{Clock: clk}), clk)
 	do := func(step func(context.Context, provider.Request) (provider.Progress, error), req provider.Request) provider.Progress {
 		t.Helper()

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -71,7 +71,7 @@ func (s *scripted) GetResourceRequestStatus(_ context.Context, in *api.GetResour
 var now = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 func with(s *scripted) *Provider {
-	return &Provider{Clock: clock.NewFake(now), Client: func(string, string) API { return s }}
+	return &Provider{Clock: clocktest.NewFake(now), Client: func(string, string) API { return s }}
 }
 
 func event(operation types.Operation, status types.OperationStatus, identifier string) *types.ProgressEvent {

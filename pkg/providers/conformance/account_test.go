@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
 	"github.com/slipway-cdk/slipway/internal/emulators"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/realaccount"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/services"
@@ -70,7 +70,7 @@ func lifeOnAccount(t *testing.T, s *realaccount.Session, c Case) error {
 		}
 		l.account = s.Account
 		l.region = realaccount.Region
-		l.clock = clock.NewFake(time.Now())
+		l.clock = clocktest.NewFake(time.Now())
 		l.yield = func(d time.Duration) { time.Sleep(s.Clock.Wall(d)) }
 		err := l.prepare()
 		if err == nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	sweep "github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/measured"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/services"
@@ -189,7 +189,7 @@ func labAt(t *testing.T, cfg aws.Config) *lab {
 	var seed [4]byte
 	_, _ = rand.Read(seed[:]) // rand.Read never returns an error
 	l := &lab{
-		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(Recorder),
+		clock: clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(Recorder),
 		account: account, region: "us-east-1", seed: hex.EncodeToString(seed[:]),
 		// Some operations take real time in the emulators, whereas the test's fake clock advances much faster.
 		yield: func(d time.Duration) { time.Sleep(min(d/50, 100*time.Millisecond)) },

@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	queues "github.com/slipway-cdk/slipway/pkg/providers/sdk/sqs"
@@ -65,7 +65,7 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	service := queues.Service().(sdk.Service[*sqs.Client])
 	plant(&service.Kinds[0])
 	l := &lab{
-		clock: clock.NewFake(time.Unix(1e9, 0)), wire: new(Recorder), tap: &tap{next: sdktest.Service(fakeSQS{}.respond)},
+		clock: clocktest.NewFake(time.Unix(1e9, 0)), wire: new(Recorder), tap: &tap{next: sdktest.Service(fakeSQS{}.respond)},
 		account: "123456789012", region: "eu-west-1", yield: func(time.Duration) {},
 	}
 	providers := service.Providers(sdk.Env{Clock: l.clock, Config: func(_, region string) aws.Config {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
@@ -21,7 +21,7 @@ import (
 type lab struct {
 	// open returns a fresh provider for a type, as if in a new process, or nil if the type has no provider.
 	open    func(typeName string) provider.Provider
-	clock   *clock.Fake
+	clock   *clocktest.Fake
 	wire    *Recorder
 	tap     *tap
 	account string

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/services"
@@ -58,7 +58,7 @@ func TestEveryFieldOfAPropertyIsSentOrRouted(t *testing.T) {
 		l := recordWrites(set)
 		for _, covered := range set.Coverage() {
 			typ, _ := schema.Lookup(covered.Type)
-			p := provider.Named{Provider: sdktest.Provider(t, set, typ.Name, clock.NewFake(time.Unix(1e9, 0)), l.respond)}
+			p := provider.Named{Provider: sdktest.Provider(t, set, typ.Name, clocktest.NewFake(time.Unix(1e9, 0)), l.respond)}
 			for _, path := range nestedFields(typ, covered.Handled) {
 				name := strings.TrimPrefix(typ.Name, "AWS::") + " " + strings.Join(path, ".")
 				alone := map[string]any{path[0]: sample{Type: typ}.value(typ.Properties[path[0]], nil, path[1:])}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	sweep "github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/services"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -21,7 +21,7 @@ import (
 // sandboxLab returns a test fixture that creates its resources in the sandbox.
 func sandboxLab(t *testing.T) *lab {
 	t.Helper()
-	clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
 	s, err := sandbox.Open(context.Background(), t.TempDir(), sandbox.Options{Seed: 5, Clock: clk})
 	if err != nil {
 		t.Fatal(err)

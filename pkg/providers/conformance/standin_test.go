@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/sdkcalls"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/services"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -87,7 +87,7 @@ func standInLife(t *testing.T, c Case) (*life, *sdkcalls.StandIn) {
 	t.Helper()
 	service := new(sdkcalls.StandIn)
 	l := &life{c: c, lab: &lab{
-		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(Recorder),
+		clock: clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(Recorder),
 		account: "123456789012", region: "us-east-1", seed: "5eed5eed", yield: func(time.Duration) {},
 		plain: map[string]func(map[string]any) (string, func() error, error){},
 	}}

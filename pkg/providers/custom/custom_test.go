@@ -18,7 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -324,7 +324,7 @@ func TestTheWaitEndsWhenTheResponseURLExpires(t *testing.T) {
 func TestAURLExpiresWithTheCredentialsThatSignIt(t *testing.T) {
 	now := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	own := aws.Credentials{AccessKeyID: "AKIDOWN", SecretAccessKey: "secret"}
-	b := &Bucket{Name: "state", Clock: clock.NewFake(now), Client: s3.New(s3.Options{
+	b := &Bucket{Name: "state", Clock: clocktest.NewFake(now), Client: s3.New(s3.Options{
 		Region: region, Credentials: credentials.StaticCredentialsProvider{Value: own},
 	})}
 	sessions := 0

@@ -16,7 +16,7 @@ import (
 	lambdatypes "github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -33,7 +33,7 @@ type object = map[string]any
 // handlers fakes everything that the provider calls: one handler, reachable as a function and through a topic, and the bucket for its
 // responses. Each test defines how the handler responds.
 type handlers struct {
-	clk *clock.Fake
+	clk *clocktest.Fake
 
 	mu        sync.Mutex
 	responses map[string][]byte
@@ -49,7 +49,7 @@ type handlers struct {
 }
 
 func newHandlers(answer func(h *handlers, e event) (string, bool)) *handlers {
-	return &handlers{clk: clock.NewFake(time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)), responses: map[string][]byte{}, result: answer}
+	return &handlers{clk: clocktest.NewFake(time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)), responses: map[string][]byte{}, result: answer}
 }
 
 func (h *handlers) provider() *Provider {

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -36,8 +36,8 @@ func (s *scripted) Read(context.Context, provider.Request) (provider.Snapshot, e
 
 var errThrottled = &provider.Error{Kind: provider.KindThrottled}
 
-func setUp() (*clock.Fake, *Buckets, *scripted, provider.Provider) {
-	clk := clock.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
+func setUp() (*clocktest.Fake, *Buckets, *scripted, provider.Provider) {
+	clk := clocktest.NewFake(time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC))
 	clk.AutoAdvance = true
 	b := &Buckets{Clock: clk}
 	s := &scripted{respond: func() error { return nil }}

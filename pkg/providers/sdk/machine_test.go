@@ -14,7 +14,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -137,12 +137,12 @@ func kind(identity Identity) Kind[*store] {
 type bench struct {
 	*testing.T
 	store *store
-	clock *clock.Fake
+	clock *clocktest.Fake
 	p     provider.Provider
 }
 
 func newBench(t *testing.T, k Kind[*store]) *bench {
-	b := &bench{T: t, store: &store{things: map[string]*thing{}}, clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))}
+	b := &bench{T: t, store: &store{things: map[string]*thing{}}, clock: clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))}
 	b.p = &machine[*store]{kind: k, client: func(string, string) *store { return b.store }, clock: b.clock}
 	return b
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -35,7 +35,7 @@ func TestThePauseBeforeAPollFollowsTheTimeThatHasPassed(t *testing.T) {
 			t.Fatalf("the create returned %+v, %v, want a poll in 0.5 s", first, err)
 		}
 		for _, want := range []time.Duration{2 * time.Second, 4 * time.Second, 5 * time.Second} {
-			m.clock.(*clock.Fake).Advance(20 * time.Second)
+			m.clock.(*clocktest.Fake).Advance(20 * time.Second)
 			next, err := m.Poll(t.Context(), req, *first.Handle)
 			if err != nil || next.RetryAfter != want {
 				t.Fatalf("the poll returned %+v, %v, want the next one in %s", next, err, want)
@@ -71,7 +71,7 @@ func TestThePollsOfManyFunctionsStayWithinTheRateLimit(t *testing.T) {
 	for now := time.Duration(0); now < 30*time.Second; {
 		slices.SortFunc(functions, func(a, b waiting) int { return int(a.due - b.due) })
 		f := &functions[0]
-		m.clock.(*clock.Fake).Advance(f.due - now)
+		m.clock.(*clocktest.Fake).Advance(f.due - now)
 		now = f.due
 		var progress provider.Progress
 		var err error

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/parentlock"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 func machineOf(kind Kind[int]) *machine[int] {
-	return &machine[int]{kind: kind, client: func(string, string) int { return 0 }, clock: clock.NewFake(time.Unix(1e9, 0))}
+	return &machine[int]{kind: kind, client: func(string, string) int { return 0 }, clock: clocktest.NewFake(time.Unix(1e9, 0))}
 }
 
 func TestATurnCoversTheWritesAndNoReads(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -110,7 +110,7 @@ func TestADeletedResourceThatIsStillDescribedIsNotFound(t *testing.T) {
 		"AWS::ECS::TaskDefinition": `{"taskDefinition": {"status": "INACTIVE"}}`,
 	} {
 		for answer, gone := range map[string]bool{answer: true, strings.NewReplacer("INACTIVE", "ACTIVE", "terminated", "running").Replace(answer): false} {
-			p := sdktest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) { return reply("DescribeInstances", answer) })
+			p := sdktest.Provider(t, setOf(typeName), typeName, clocktest.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) { return reply("DescribeInstances", answer) })
 			if _, err := p.Read(t.Context(), provider.Request{Type: typeName, PhysicalID: "x"}); provider.IsNotFound(err) != gone {
 				t.Errorf("%s: got %v, want IsNotFound to be %v", answer, err, gone)
 			}

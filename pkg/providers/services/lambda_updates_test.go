@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -27,7 +27,7 @@ func readLambdaMapping(t *testing.T, previous, desired, response string) map[str
 	t.Helper()
 
 	lambda := func(*http.Request, string) (int, string) { return http.StatusOK, response }
-	p := sdktest.Provider(t, setOf(lambdaMapping), lambdaMapping, clock.NewFake(time.Unix(1e9, 0)), lambda)
+	p := sdktest.Provider(t, setOf(lambdaMapping), lambdaMapping, clocktest.NewFake(time.Unix(1e9, 0)), lambda)
 	req := updating(lambdaMapping, "m", previous, desired)
 	req.Region = "eu-west-1"
 

@@ -13,7 +13,7 @@ import (
 
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -202,7 +202,7 @@ func immutableEdits(t *testing.T) iter.Seq2[sweptEdit, *provider.Error] {
 	return func(yield func(sweptEdit, *provider.Error) bool) {
 		for _, set := range All() {
 			for _, c := range set.Coverage() {
-				p := sdktest.Provider(t, set, c.Type, clock.NewFake(time.Now()), respond)
+				p := sdktest.Provider(t, set, c.Type, clocktest.NewFake(time.Now()), respond)
 				described, _ := schema.Lookup(c.Type)
 				for _, e := range sweptEditsOf(described) {
 					_, err := p.Update(t.Context(), provider.Request{

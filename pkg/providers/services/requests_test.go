@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -18,7 +18,7 @@ func TestAnAddressIsNotGoneBecauseItsInterfaceIs(t *testing.T) {
 func TestEachAttemptAtANATGatewayHasItsOwnToken(t *testing.T) {
 	tokens := map[string]bool{}
 	const typeName = "AWS::EC2::NatGateway"
-	p := sdktest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(0, 0)), func(_ *http.Request, sent string) (int, string) {
+	p := sdktest.Provider(t, setOf(typeName), typeName, clocktest.NewFake(time.Unix(0, 0)), func(_ *http.Request, sent string) (int, string) {
 		tokens[sdktest.Field(sent, "ClientToken")] = true
 		return http.StatusBadRequest, xmlError("InvalidParameter")
 	})

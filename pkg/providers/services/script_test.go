@@ -11,7 +11,7 @@ import (
 
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -90,7 +90,7 @@ func (d dialogue) play(t *testing.T, req provider.Request, script ...exchange) (
 	req.LogicalID = "Resource"
 	req.Token = "token"
 	req.Attempt = 1
-	clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
 	p := sdktest.Provider(t, setOf(req.Type), req.Type, clk, func(r *http.Request, sent string) (int, string) {
 		operation := awsmiddleware.GetOperationName(r.Context())
 		if len(script) == 0 || !script[0].matches(operation, r) {

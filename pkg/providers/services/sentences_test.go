@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -18,7 +18,7 @@ func firstWait(t *testing.T, req provider.Request, status int, response string) 
 	t.Helper()
 	req.LogicalID = "Resource"
 	req.Token = "token"
-	p := sdktest.Provider(t, setOf(req.Type), req.Type, clock.NewFake(time.Unix(0, 0)), func(r *http.Request, _ string) (int, string) {
+	p := sdktest.Provider(t, setOf(req.Type), req.Type, clocktest.NewFake(time.Unix(0, 0)), func(r *http.Request, _ string) (int, string) {
 		if strings.Contains(r.URL.Path, "hostedzone") {
 			return http.StatusOK, "<R></R>"
 		}
@@ -108,7 +108,7 @@ func TestAnAliasGetsItsConcurrencyOnceLambdaHasRemovedItsOwnWeights(t *testing.T
 
 func TestAGroupWithoutAVPCIsReadByTheNameThatCloudFormationHas(t *testing.T) {
 	const typeName = "AWS::EC2::SecurityGroup"
-	p := sdktest.Provider(t, setOf(typeName), typeName, clock.NewFake(time.Unix(0, 0)), func(_ *http.Request, sent string) (int, string) {
+	p := sdktest.Provider(t, setOf(typeName), typeName, clocktest.NewFake(time.Unix(0, 0)), func(_ *http.Request, sent string) (int, string) {
 		if sdktest.Field(sent, "GroupName.1") == "App-Group-1X" {
 			return reply("DescribeSecurityGroups", "<R><securityGroupInfo><item><groupId>sg-1</groupId></item></securityGroupInfo></R>")
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -20,7 +20,7 @@ func TestAValueThatAWSWithholdsIsUnread(t *testing.T) {
 		{"AWS::Lambda::EventSourceMapping", "FilterCriteria", `{"Filters": []}`, `{"FilterCriteria": {}, "FilterCriteriaError": ` + denied + `}`},
 		{"AWS::Logs::LogGroup", "RetentionInDays", `7`, `{"logGroups": [{"logGroupName": "it", "arn": "a", "retentionInDays": 90, "retentionPolicyName": "company"}]}`},
 	} {
-		p := sdktest.Provider(t, setOf(c.typeName), c.typeName, clock.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) {
+		p := sdktest.Provider(t, setOf(c.typeName), c.typeName, clocktest.NewFake(time.Unix(1e9, 0)), func(*http.Request, string) (int, string) {
 			return http.StatusOK, c.response
 		})
 		declared := sdktest.Object(`{"` + c.property + `": ` + c.declared + `}`)

@@ -51,9 +51,8 @@ type Outcome struct {
 	Environment string `json:"environment,omitempty"`
 	// Reason is the code of the failure, such as "alarm_fired".
 	Reason string `json:"reason,omitempty"`
-	// Stacks are the stacks of the rollout or of the reverted environment, for the attributes of the message. It is a pointer so that
-	// outcomes stay comparable, and it may be nil.
-	Stacks *[]runlog.StackRef `json:"-"`
+	// Stacks are the stacks of the rollout or of the reverted environment, for the attributes of the message.
+	Stacks []runlog.StackRef `json:"-"`
 }
 
 // ReasonSuperseded is the Outcome.Reason of a rollout whose place a newer one has taken. Its result is PARTIAL.

@@ -3,6 +3,7 @@ package durable
 import (
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -180,7 +181,7 @@ func TestTheEndOfARevertIsAnnounced(t *testing.T) {
 		{Rollout: id, Result: "SUCCEEDED", RevertedTo: "v1", Environment: "production"},
 		{Rollout: id, Result: "FAILED", RevertedTo: "v1", Environment: "production"},
 	}
-	if !slices.Equal(outcomes, want) {
+	if !reflect.DeepEqual(outcomes, want) {
 		t.Errorf("the outcomes are %+v, want %+v", outcomes, want)
 	}
 }

@@ -68,7 +68,7 @@ func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID str
 			roles[t.Stack.ID] = &run.Role{ARN: t.Role}
 		}
 	}
-	submitter := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: &submit.Accounts{ByStack: roles}}
+	submitter := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: submit.Accounts{ByStack: roles}}
 	submitter.Account, submitter.Region = w.Home()
 	w.Options.SkipAssets = w.Options.SkipAssets || !assets
 	stacks := spec.Among(asm, w.Targets...)

@@ -72,9 +72,7 @@ func (t *turn) announceOutcome(ctx context.Context, e eventlog.Event) {
 	if o.RevertedTo != "" {
 		reverted = o.Environment
 	}
-	if stacks := t.stacksIn(reverted); len(stacks) > 0 {
-		o.Stacks = &stacks
-	}
+	o.Stacks = t.stacksIn(reverted)
 	if t.Finished != nil {
 		t.Finished(ctx, o)
 	}

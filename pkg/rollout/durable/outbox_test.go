@@ -62,7 +62,7 @@ func TestTheTokenIsNeverStoredInPlainText(t *testing.T) {
 		w.begin(approval)
 		synctest.Wait()
 		_, events := w.timeline()
-		history, err := w.executor.History(ctx, w.executions("")[0].ARN, 0)
+		history, err := w.executor.Store.History(ctx, w.executions("")[0].ARN, 0)
 		w.must(err)
 		all, err := format.Marshal([]any{events, history})
 		w.must(err)

@@ -137,7 +137,7 @@ func TestTwoHundredStepsKeepEveryHistoryShort(t *testing.T) {
 		w.reported(strings.Repeat("step_started step_succeeded ", 200) + "rollout_succeeded")
 		list := w.executions("")
 		for _, x := range list {
-			history, err := w.executor.History(w.t.Context(), x.ARN, 0)
+			history, err := w.executor.Store.History(w.t.Context(), x.ARN, 0)
 			t.Logf("%s has %d events", x.Name, len(history))
 			if err != nil || len(history) >= 5000 || len(list) < 2 {
 				t.Errorf("it is one of %d executions: %v", len(list), err)

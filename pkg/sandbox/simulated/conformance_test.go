@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider/providertest"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -71,7 +71,7 @@ func TestDirectConforms(t *testing.T) {
 		speed float64
 	}{{"operations take time", 1}, {"operations are instant", 0}} {
 		t.Run(mode.name, func(t *testing.T) {
-			clk := clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
+			clk := clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC))
 			_, client := serve(t, sandbox.Options{Speed: mode.speed, Clock: clk})
 			providertest.Run(t, providertest.Subject{
 				Open:    func(*testing.T) provider.Provider { return &simulated.Direct{Client: client, Clock: clk} },

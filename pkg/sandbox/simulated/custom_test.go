@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/sandbox/simulated"
@@ -13,7 +13,7 @@ import (
 // Closing the channel Request.Release makes the provider's call return early, but the custom resource's handler keeps running. Any later
 // poll finds the handler's response.
 func TestAHandlerKeepsRunningWhenItsStepIsReleased(t *testing.T) {
-	clk := clock.NewFake(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 	_, client := serve(t, sandbox.Options{Speed: 1, Clock: clk})
 	custom := &simulated.Custom{Client: client}
 	released := make(chan struct{})

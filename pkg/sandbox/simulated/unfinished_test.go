@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider/providertest"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -24,7 +24,7 @@ func TestWhatFollowsAnUnfinishedCreateWaitsOnlyIfAWSWould(t *testing.T) {
 		{"a delete of a certificate", certificate, domain, "", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			clk := clock.NewFake(time.Unix(2e9, 0))
+			clk := clocktest.NewFake(time.Unix(2e9, 0))
 			box, client := serve(t, sandbox.Options{Speed: 1, Clock: clk})
 			p := &simulated.Snapshots{Provider: &simulated.Direct{Client: client, Clock: clk}, Client: client}
 			must := func(progress provider.Progress, err error) provider.Progress {

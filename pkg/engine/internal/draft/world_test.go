@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -36,7 +36,7 @@ type ids = map[string]string
 type world struct {
 	*testing.T
 	*testworld.World
-	clock  *clock.Fake
+	clock  *clocktest.Fake
 	engine *run.Engine
 	cloud  *scripted.Cloud
 	cfn    *cloudformation.StandIn
@@ -53,7 +53,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, World: testworld.New(t), clock: clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)), running: map[string]bool{}}
+	w := &world{T: t, World: testworld.New(t), clock: clocktest.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)), running: map[string]bool{}}
 	w.clock.AutoAdvance = true
 	w.cloud = scripted.New(w.clock.Now)
 	w.cloud.OnCall = func(step string, _ provider.Request) { w.changes = append(w.changes, step) }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -33,7 +33,7 @@ func (d deleteRecorder) Poll(context.Context, provider.Request, provider.Handle)
 
 func recordingDeletes(typeName string) (Executor, *[]string) {
 	calls := new([]string)
-	return Executor{Clock: clock.NewFake(time.Unix(0, 0)), Providers: &provider.Registry{
+	return Executor{Clock: clocktest.NewFake(time.Unix(0, 0)), Providers: &provider.Registry{
 		Direct:        map[string]provider.Provider{typeName: deleteRecorder{name: "sdk", calls: calls}},
 		CloudControl:  deleteRecorder{name: provider.CloudControlHandle, calls: calls},
 		Provisionable: func(string) bool { return true },

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -24,7 +24,7 @@ func TestWhenAStateIsSavedWhileItsRunContinues(t *testing.T) {
 	} {
 		l := &workingstate.State{Persisted: &state.Record{LastModified: now.UnixMilli()}, StateETag: "1"}
 		c.change(l)
-		if (StateWriter{Clock: clock.NewFake(now)}).Due(l, 80) != c.due {
+		if (StateWriter{Clock: clocktest.NewFake(now)}).Due(l, 80) != c.due {
 			t.Errorf("%s: due is not %v", c.name, c.due)
 		}
 	}

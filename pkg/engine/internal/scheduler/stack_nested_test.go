@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -22,7 +22,7 @@ func TestANestedStackThatFailsBeforeItsRunExistsDoesNotHideTheOthers(t *testing.
 	log := &memory.RunLog{}
 	s := &StackTurn{
 		Turn: &Turn{
-			Clock:  clock.NewFake(time.Unix(1e9, 0)),
+			Clock:  clocktest.NewFake(time.Unix(1e9, 0)),
 			Runs:   runstore.Runs{Store: log, Executions: noExecutions{}},
 			Waves:  runstore.WaveReader{Objects: &memory.Objects{}, Cache: &runstore.WaveCache{}},
 			Header: runlog.Header{RunID: "parent"},

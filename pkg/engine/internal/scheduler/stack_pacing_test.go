@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -16,7 +16,7 @@ var throttledAt = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
 func turnAt(n int, ops map[string]runlog.Op) *StackTurn {
 	return &StackTurn{
-		Turn:       &Turn{Clock: clock.NewFake(throttledAt), Number: n, Ops: ops, Recent: slices.Collect(maps.Values(ops))},
+		Turn:       &Turn{Clock: clocktest.NewFake(throttledAt), Number: n, Ops: ops, Recent: slices.Collect(maps.Values(ops))},
 		stackCache: &stackCache{byID: map[string]plan.Operation{"A": {ID: "A", Type: "AWS::SNS::Topic"}, "B": {ID: "B", Type: "AWS::SQS::Queue"}}},
 	}
 }

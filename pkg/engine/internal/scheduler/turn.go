@@ -153,7 +153,7 @@ func (t *Turn) Current() plan.Plan {
 	return t.File.Plan
 }
 
-// OpStates returns the status of every operation that has begun, in the form that plan.Next needs.
+// OpStates returns the status of every operation that has begun, in the form that plan.Order.Next needs.
 func (t *Turn) OpStates() map[string]plan.OpState {
 	if t.states == nil || t.Memory == nil {
 		t.states = make(map[string]plan.OpState, len(t.Ops))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -32,7 +33,7 @@ func TestHowLongProvisionersMayRun(t *testing.T) {
 		{"more turns than there is time for", 4000, 4000, 0, nil, 5 * time.Second},
 		{"no items", 0, 0, 0, nil, 5 * time.Minute},
 	} {
-		tr := &Turn{Clock: clock.NewFake(failedAt), Header: runlog.Header{StartedAt: failedAt.Add(-10 * time.Minute)}, Ops: map[string]runlog.Op{}}
+		tr := &Turn{Clock: clocktest.NewFake(failedAt), Header: runlog.Header{StartedAt: failedAt.Add(-10 * time.Minute)}, Ops: map[string]runlog.Op{}}
 		for i, op := range c.ended {
 			op.OpID = fmt.Sprint(i)
 			tr.Take(op)
@@ -62,14 +63,14 @@ func TestAWaitIsWholeSecondsAndNeverLong(t *testing.T) {
 	for d, want := range map[time.Duration]int{
 		-time.Second: 1, 0: 1, time.Millisecond: 1, time.Second: 1, time.Second + 1: 2, 29500 * time.Millisecond: 30, 30 * time.Second: 30, time.Hour: 30,
 	} {
-		tr := &Turn{Clock: clock.NewFake(failedAt)}
+		tr := &Turn{Clock: clocktest.NewFake(failedAt)}
 		answer := tr.WaitFor(d)
 		if answer.Kind != step.Wait || answer.Seconds != want || !tr.Decision.Until.Equal(failedAt.Add(time.Duration(want)*time.Second)) {
 			t.Errorf("for %s: %+v until %s", d, answer, tr.Decision.Until)
 		}
 	}
 	// A clock that is behind the end of the last wait is not believed.
-	tr := &Turn{Clock: clock.NewFake(failedAt), Last: Decision{Until: failedAt.Add(time.Minute)}}
+	tr := &Turn{Clock: clocktest.NewFake(failedAt), Last: Decision{Until: failedAt.Add(time.Minute)}}
 	if got := tr.Now(); !got.Equal(failedAt.Add(time.Minute)) {
 		t.Errorf("it is %s", got)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -108,7 +108,7 @@ func TestTheWaitForTheOwnersLockTimesOut(t *testing.T) {
 	_, err := w.engine.States.Acquire(t.Context(), "_owners", "global", "another plane", "import")
 	w.must(err)
 	id := w.claim(tasks.Import, "A")
-	w.engine.Clock.(*clock.Fake).Advance(5 * time.Minute)
+	w.engine.Clock.(*clocktest.Fake).Advance(5 * time.Minute)
 	w.must(w.carry(id))
 	if !strings.Contains(fmt.Sprint(w.header(id).Diagnostics), "slipway force-unlock _owners") {
 		t.Errorf("got the header %+v, want the advice to force-unlock _owners", w.header(id))

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -34,7 +35,7 @@ func (p *throttledReads) pauses() (pauses []time.Duration) {
 
 func TestThePausesOfAThrottledDriftCheck(t *testing.T) {
 	w := newWorld(t)
-	w.engine.Clock.(*clock.Fake).AutoAdvance = true
+	w.engine.Clock.(*clocktest.Fake).AutoAdvance = true
 	reads := &throttledReads{clock: w.engine.Clock}
 	w.engine.Providers = &provider.Registry{Fallback: reads}
 	queue := &state.Resource{PhysicalID: "jobs", ResourceType: "AWS::SQS::Queue", ObservedProperties: map[string]any{"DelaySeconds": "1"}}

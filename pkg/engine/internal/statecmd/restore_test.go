@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -55,7 +55,7 @@ func logs(stack string, ids ...string) *state.Record {
 
 // save writes a state with its sidecar, as a deploy does.
 func (w *versionedWorld) save(rec *state.Record, gen state.Generation, pending ...state.OldHalf) {
-	w.engine.Clock.(*clock.Fake).Advance(time.Minute)
+	w.engine.Clock.(*clocktest.Fake).Advance(time.Minute)
 	was, etag, _ := w.engine.States.Load(w.Context(), rec.StackName, region)
 	digest, err := state.Digest(was)
 	w.must(err)
@@ -73,7 +73,7 @@ func (w *versionedWorld) save(rec *state.Record, gen state.Generation, pending .
 
 // put writes the state as another tool does.
 func (w *versionedWorld) put(body []byte) {
-	w.engine.Clock.(*clock.Fake).Advance(time.Minute)
+	w.engine.Clock.(*clocktest.Fake).Advance(time.Minute)
 	_, err := w.bucket.Put(w.Context(), stateKey, body, objectstore.Condition{})
 	w.must(err)
 }
@@ -85,14 +85,14 @@ func (w *versionedWorld) putRecord(rec *state.Record) {
 }
 
 func (w *versionedWorld) remove(keys ...string) {
-	w.engine.Clock.(*clock.Fake).Advance(time.Minute)
+	w.engine.Clock.(*clocktest.Fake).Advance(time.Minute)
 	for _, key := range keys {
 		w.must(w.bucket.Delete(w.Context(), key, objectstore.Condition{}))
 	}
 }
 
 func (w *versionedWorld) start(command runlog.Command, input any, dryRun bool) string {
-	w.engine.Clock.(*clock.Fake).Advance(time.Minute)
+	w.engine.Clock.(*clocktest.Fake).Advance(time.Minute)
 	raw, err := json.Marshal(input)
 	w.must(err)
 	now := w.engine.Clock.Now()

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -43,7 +44,7 @@ var family = []string{"Web", "Web~Kid"}
 const region = "us-east-1"
 
 func newWorld(t *testing.T) *world {
-	clk := clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))
 	base := testworld.New(t)
 	w := &world{T: t, objects: base.Objects, delays: map[string]any{}, updates: map[string]bool{}}
 	w.heal()
@@ -78,7 +79,7 @@ func (w *world) Running(context.Context, string) (bool, error) { return w.alive,
 func (*world) HolderAlive(context.Context, string) bool        { return false }
 
 func (w *world) Read(_ context.Context, req provider.Request) (provider.Snapshot, error) {
-	w.engine.Clock.(*clock.Fake).Advance(w.readTakes)
+	w.engine.Clock.(*clocktest.Fake).Advance(w.readTakes)
 	return provider.Snapshot{Properties: map[string]any{"DelaySeconds": w.delays[req.PhysicalID]}}, nil
 }
 

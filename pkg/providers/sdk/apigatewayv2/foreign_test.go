@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -28,7 +28,7 @@ func (s *service) respond(r *http.Request, _ string) (int, string) {
 }
 
 func (s *service) provider(t *testing.T, typeName string) provider.Provider {
-	return sdktest.Provider(t, Service(), typeName, clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.respond)
+	return sdktest.Provider(t, Service(), typeName, clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.respond)
 }
 
 func orders(repeat bool) provider.Request {

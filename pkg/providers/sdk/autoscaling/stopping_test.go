@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -16,7 +16,7 @@ import (
 // stopAt runs an update whose calls have Request.Stop from the given one on. It returns the last progress and all sentences.
 func stopAt(t *testing.T, stop int, req provider.Request, respond func(call, sent string) (int, string), onStop func()) (progress provider.Progress, said string) {
 	t.Helper()
-	clk := clock.NewFake(time.Unix(1e9, 0))
+	clk := clocktest.NewFake(time.Unix(1e9, 0))
 	p := sdktest.Provider(t, Service(), req.Type, clk, func(_ *http.Request, sent string) (int, string) {
 		return respond(sdktest.Field(sent, "Action"), sent)
 	})

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -35,7 +35,7 @@ func TestTheWaitModesOfANATGateway(t *testing.T) {
 		{"available", provider.WaitFull, true, ""},
 		{"failed", provider.WaitDefault, false, provider.KindFailed},
 	} {
-		p := sdktest.Provider(t, Service(), "AWS::EC2::NatGateway", clock.NewFake(time.Unix(0, 0)), gateway(c.state))
+		p := sdktest.Provider(t, Service(), "AWS::EC2::NatGateway", clocktest.NewFake(time.Unix(0, 0)), gateway(c.state))
 		progress, err := p.Create(t.Context(), provider.Request{
 			Type: "AWS::EC2::NatGateway", LogicalID: "Nat", Token: "t", Operation: "o", Wait: c.wait, Properties: map[string]any{"SubnetId": "subnet-1"},
 		})

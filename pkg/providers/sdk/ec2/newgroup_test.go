@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -63,7 +63,7 @@ func TestANewGroupLosesItsDefaultEgressEvenIfRulesAreListedLate(t *testing.T) {
 		{"listed late, and everything may go out", []any{rule("0.0.0.0/0")}, 1, "map[0.0.0.0/0:true]"},
 	} {
 		g := &group{unlisted: c.unlisted, out: map[string]bool{"0.0.0.0/0": true}}
-		p := sdktest.Provider(t, Service(), "AWS::EC2::SecurityGroup", clock.NewFake(time.Unix(0, 0)), g.respond)
+		p := sdktest.Provider(t, Service(), "AWS::EC2::SecurityGroup", clocktest.NewFake(time.Unix(0, 0)), g.respond)
 		_, err := p.Create(t.Context(), provider.Request{
 			Type: "AWS::EC2::SecurityGroup", LogicalID: "Group", Token: "t", Operation: "o",
 			Properties: map[string]any{"GroupName": "g", "GroupDescription": "d", "VpcId": "vpc-1", "SecurityGroupEgress": c.egress},

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -126,5 +126,5 @@ func readIngress(t *testing.T, g *inbound, req provider.Request) (provider.Snaps
 	respond := func(_ *http.Request, sent string) (int, string) {
 		return g.respond(sdktest.Field(sent, "Action"), sent)
 	}
-	return sdktest.Provider(t, Service(), req.Type, clock.NewFake(time.Unix(1e9, 0)), respond).Read(t.Context(), req)
+	return sdktest.Provider(t, Service(), req.Type, clocktest.NewFake(time.Unix(1e9, 0)), respond).Read(t.Context(), req)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -40,7 +40,7 @@ func TestANewKeyThatIsDeniedAtFirstIsWaitedFor(t *testing.T) {
 		{"for good", "User: u is not authorized to perform: kms:DescribeKey on this resource because no resource-based policy allows access", 1000, provider.KindAccessDenied},
 		{"to a caller without the permission", "User: u is not authorized to perform: kms:DescribeKey because no identity-based policy allows the kms:DescribeKey action", 1, provider.KindAccessDenied},
 	} {
-		clk := clock.NewFake(time.Unix(0, 0))
+		clk := clocktest.NewFake(time.Unix(0, 0))
 		v := &fakeKeyService{denials: c.denials, why: c.why}
 		p := sdktest.Provider(t, Service(), "AWS::KMS::Key", clk, v.respond)
 		req := provider.Request{Type: "AWS::KMS::Key", LogicalID: "Key", Token: "t", Operation: "o", Properties: map[string]any{"EnableKeyRotation": true}}

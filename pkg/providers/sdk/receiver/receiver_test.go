@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -162,11 +162,11 @@ type rig struct {
 	*formation
 	*hosts
 	receiver Provider
-	clock    *clock.Fake
+	clock    *clocktest.Fake
 }
 
 func newRig() *rig {
-	r := &rig{formation: &formation{}, hosts: &hosts{}, clock: clock.NewFake(time.Unix(1e9, 0))}
+	r := &rig{formation: &formation{}, hosts: &hosts{}, clock: clocktest.NewFake(time.Unix(1e9, 0))}
 	r.boot = func(req provider.Request) error {
 		if !strings.Contains(string(entries(r.body)[req.LogicalID].Metadata), "Init") {
 			return errors.New("cfn-init found no metadata")

@@ -9,7 +9,7 @@ import (
 
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -21,7 +21,7 @@ func TestABucketIsEmptiedOnlyWhileItHasTheAutoDeleteTag(t *testing.T) {
 	} {
 		var calls []string
 		empty := false
-		p := sdktest.Provider(t, Service(), "AWS::S3::Bucket", clock.NewFake(time.Unix(0, 0)), func(r *http.Request, _ string) (int, string) {
+		p := sdktest.Provider(t, Service(), "AWS::S3::Bucket", clocktest.NewFake(time.Unix(0, 0)), func(r *http.Request, _ string) (int, string) {
 			call := awsmiddleware.GetOperationName(r.Context())
 			calls = append(calls, call)
 			switch {

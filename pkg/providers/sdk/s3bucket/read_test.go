@@ -9,7 +9,7 @@ import (
 
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -24,7 +24,7 @@ func TestANewBucketsBaselineHasTheDefaultsThatItsRoleMayRead(t *testing.T) {
 	} {
 		t.Run(denied, func(t *testing.T) {
 			created := false
-			p := sdktest.Provider(t, Service(), typeName, clock.NewFake(time.Unix(0, 0)), func(r *http.Request, _ string) (int, string) {
+			p := sdktest.Provider(t, Service(), typeName, clocktest.NewFake(time.Unix(0, 0)), func(r *http.Request, _ string) (int, string) {
 				switch call := awsmiddleware.GetOperationName(r.Context()); {
 				case call == "CreateBucket":
 					created = true

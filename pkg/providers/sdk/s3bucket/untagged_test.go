@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -28,7 +28,7 @@ func (s *tagless) respond(r *http.Request, sent string) (int, string) {
 
 func TestABucketIsCreatedByACallerWhoMayNotTagIt(t *testing.T) {
 	for region, want := range map[string]string{"us-east-1": "", "eu-west-1": "<LocationConstraint>eu-west-1</LocationConstraint>"} {
-		clk := clock.NewFake(time.Unix(0, 0))
+		clk := clocktest.NewFake(time.Unix(0, 0))
 		s := &tagless{}
 		p := sdktest.Provider(t, Service(), "AWS::S3::Bucket", clk, s.respond)
 		req := provider.Request{Type: "AWS::S3::Bucket", LogicalID: "Bucket", Region: region, Token: "t", Operation: "o", Properties: map[string]any{"BucketName": "b"}}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -31,7 +31,7 @@ func (s *existingSchedule) respond(r *http.Request, _ string) (int, string) {
 }
 
 func (s *existingSchedule) provider(t *testing.T) provider.Provider {
-	return sdktest.Provider(t, Service(), "AWS::Scheduler::Schedule", clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.respond)
+	return sdktest.Provider(t, Service(), "AWS::Scheduler::Schedule", clocktest.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), s.respond)
 }
 
 func nightly(with map[string]any) provider.Request {

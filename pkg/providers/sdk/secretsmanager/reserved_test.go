@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -34,7 +34,7 @@ func TestADeletedSecretsNameIsRetriedOnlyWithoutARecoveryWindow(t *testing.T) {
 		{"deleted for good", "", provider.KindRecentlyDeleted, "already scheduled for deletion"},
 		{"in its recovery window", `{"ARN":"arn:aws:secretsmanager:eu-west-1:1:secret:s-1","Name":"s","DeletedDate":1}`, provider.KindInvalid, "restore it, or delete it without recovery"},
 	} {
-		p := sdktest.Provider(t, Service(), "AWS::SecretsManager::Secret", clock.NewFake(time.Unix(0, 0)), reservedNameService(c.described))
+		p := sdktest.Provider(t, Service(), "AWS::SecretsManager::Secret", clocktest.NewFake(time.Unix(0, 0)), reservedNameService(c.described))
 		_, err := p.Create(t.Context(), provider.Request{
 			Type: "AWS::SecretsManager::Secret", LogicalID: "Secret", Token: "t", Operation: "o", Properties: map[string]any{"Name": "s", "SecretString": "v"},
 		})

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -44,7 +44,7 @@ func TestARollbackRestoresOnlyWhatItsDeployHasReplaced(t *testing.T) {
 		}
 		req.Revision.Next = 3
 		req.Revision.Restored = &c.restored
-		done, err := sdktest.Provider(t, Service(), req.Type, clock.NewFake(time.Unix(0, 0)), service).Update(t.Context(), req)
+		done, err := sdktest.Provider(t, Service(), req.Type, clocktest.NewFake(time.Unix(0, 0)), service).Update(t.Context(), req)
 		if err != nil || moved != c.want || (done.Warning == "") == (c.want == "") {
 			t.Errorf("%s: %q is current, want %q; the warning is %q, and the error %v", name, moved, c.want, done.Warning, err)
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -85,10 +85,10 @@ func (errReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 const owner = "111111111111"
 
 // newScriptedStore returns a store that receives the scripted responses. It also returns the store's transport and clock.
-func newScriptedStore(t *testing.T, responses ...response) (*s3store.Store, *wire, *clock.Fake) {
+func newScriptedStore(t *testing.T, responses ...response) (*s3store.Store, *wire, *clocktest.Fake) {
 	t.Helper()
 	w := &wire{responses: responses}
-	clk := clock.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
 	clk.AutoAdvance = true
 	client := s3store.NewClient(aws.Config{
 		Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", ""),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/objectstoretest"
@@ -59,7 +60,7 @@ func TestKeysThatS3RefusesAreRefused(t *testing.T) {
 }
 
 func TestLastModifiedComesFromTheClock(t *testing.T) {
-	clk := clock.NewFake(time.Date(2026, 3, 4, 5, 6, 7, 8_000_000, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 3, 4, 5, 6, 7, 8_000_000, time.UTC))
 	s := open(t, filepath.Join(t.TempDir(), "slipway.db"), clk)
 	if _, err := s.Put(t.Context(), "k", nil, objectstore.Condition{}); err != nil {
 		t.Fatal(err)

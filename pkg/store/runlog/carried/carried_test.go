@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/carried"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/runlogtest"
@@ -23,8 +24,8 @@ var began = time.Date(2026, 11, 29, 21, 0, 0, 0, time.UTC)
 
 // newCachedLog returns a cached log, and a second view of the same store that simulates another process. It counts the cached log's calls to
 // the store.
-func newCachedLog() (log *carried.Log, other runlog.Store, clk *clock.Fake, calls map[string]int) {
-	store, clk, calls := &memory.RunLog{}, clock.NewFake(began), map[string]int{}
+func newCachedLog() (log *carried.Log, other runlog.Store, clk *clocktest.Fake, calls map[string]int) {
+	store, clk, calls := &memory.RunLog{}, clocktest.NewFake(began), map[string]int{}
 	counted := intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		calls[c.Name]++
 		return do(store)

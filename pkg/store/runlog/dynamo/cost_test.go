@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
@@ -120,12 +120,12 @@ func (c *countingTable) pointers() (ids []string) {
 type history struct {
 	*testing.T
 	table *countingTable
-	clock *clock.Fake
+	clock *clocktest.Fake
 	store *dynamo.Store
 }
 
 func newHistory(t *testing.T) history {
-	h := history{T: t, table: &countingTable{items: map[string]attributes{}}, clock: clock.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))}
+	h := history{T: t, table: &countingTable{items: map[string]attributes{}}, clock: clocktest.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC))}
 	h.store = &dynamo.Store{Client: h.table, Table: "t", Clock: h.clock}
 	return h
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
@@ -87,10 +87,10 @@ func (w *fakeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // newScriptedStore returns a store that gets scripted responses, with its transport and its clock.
-func newScriptedStore(t *testing.T, responses ...response) (*dynamo.Store, *fakeTransport, *clock.Fake) {
+func newScriptedStore(t *testing.T, responses ...response) (*dynamo.Store, *fakeTransport, *clocktest.Fake) {
 	t.Helper()
 	w := &fakeTransport{responses: responses}
-	clk := clock.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
+	clk := clocktest.NewFake(time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC))
 	clk.AutoAdvance = true
 	client := dynamodb.NewFromConfig(aws.Config{
 		Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", ""),

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
@@ -21,7 +21,7 @@ import (
 func openRun(t *testing.T) (*dynamo.Store, *fakeaws.Cloud, runlog.Header) {
 	t.Helper()
 	cloud := fakeaws.New()
-	s := &dynamo.Store{Table: "t", Clock: clock.NewFake(time.Unix(1e9, 0)), Client: dynamodb.NewFromConfig(aws.Config{
+	s := &dynamo.Store{Table: "t", Clock: clocktest.NewFake(time.Unix(1e9, 0)), Client: dynamodb.NewFromConfig(aws.Config{
 		Region: fakeaws.Region, Credentials: credentials.NewStaticCredentialsProvider(fakeaws.Account, "test", ""), HTTPClient: &http.Client{Transport: cloud},
 	})}
 	h, err := s.CreateRun(t.Context(), runlog.Header{RunID: "r", Status: runlog.StatusOpen, Epoch: 1})

@@ -7,11 +7,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
 
 func TestATransactionThatStaysThrottledIsReportedAsThrottled(t *testing.T) {
-	clk := clock.NewFake(time.Time{})
+	clk := clocktest.NewFake(time.Time{})
 	clk.AutoAdvance = true
 	for reasons, want := range map[[2]string]bool{
 		{"None", reasonThrottled}: true, {reasonCapacity, reasonConflict}: true, {"None", reasonConflict}: false, {reasonCondition, reasonThrottled}: false,
