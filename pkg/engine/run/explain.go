@@ -17,9 +17,6 @@ import (
 // actionExplain is the planner's action that says why a run has failed. The state machine ends its execution with that cause.
 const actionExplain = "explain"
 
-// errorRunFailed is the error of an execution whose run has failed, or whose admission was refused.
-const errorRunFailed = "Slipway.RunFailed"
-
 // explanation is the planner's response to explain.
 type explanation struct {
 	RunID string `json:"runId"`
