@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -145,7 +146,7 @@ func (f *fakePlane) Cancel(_ context.Context, runID, by string) error {
 		h := &f.Runs[i]
 		if h.Status != runlog.StatusClosed && !f.ignoresCancel {
 			h.Status, h.Result = runlog.StatusClosed, runlog.ResultFailed
-			h.Failure = &runlog.Failure{Summary: "the run was cancelled by " + by}
+			h.Failure = &runlog.Failure{Code: codes.Cancelled, Summary: "the run was cancelled by " + by}
 		}
 	}
 	return nil

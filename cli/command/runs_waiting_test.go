@@ -19,7 +19,7 @@ func TestADeploymentShowsTheWaitOfItsStack(t *testing.T) {
 		{runlog.Waiting{For: runlog.ForLock, Place: 1, Reason: "the lock is held by bob"}, "waiting for lock", "held by bob", "root"},
 		{runlog.Waiting{For: runlog.ForRun, Place: 1, Run: "older", Reason: "run older has not ended"}, "waiting for older", "run older", "root"},
 		// Release 0.3.0 stored only a waiting run's position in the queue, and not why it waits.
-		{runlog.Waiting{Place: 3}, "queued (3)", "slipway runs watch root", "root"},
+		{runlog.Waiting{For: runlog.ForQueue, Place: 3}, "queued (3)", "slipway runs watch root", "root"},
 	} {
 		child := runlog.Header{RunID: "child", Root: "root", Kind: runlog.KindStack, Status: runlog.StatusNew, Waiting: &test.waiting}
 		stacks := []runlog.Header{child}

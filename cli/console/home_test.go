@@ -55,7 +55,7 @@ func (w *world) run(command runlog.Command, stack string, at time.Time, result r
 	own.RunID, own.Kind, own.Stack, own.Audit, own.StateETag = id+"-own", runlog.KindStack, stackNamed(stack), nil, "saved"
 	headers := []runlog.Header{root, own}
 	if result == "" {
-		root.Status, root.Waiting = runlog.StatusNew, &runlog.Waiting{ApprovalUntil: at.Add(time.Hour)}
+		root.Status, root.Waiting = runlog.StatusNew, &runlog.Waiting{For: runlog.ForApproval, ApprovalUntil: at.Add(time.Hour)}
 		headers = []runlog.Header{root}
 	}
 	for _, h := range headers {

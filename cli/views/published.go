@@ -32,7 +32,7 @@ func NewPublished(root runlog.Header, events []runlog.Event) PublishedDocument {
 		switch e.Type {
 		case runlog.AssetPublished:
 			a.Status = "published"
-			if codes.OfMessage(e.Code, e.Message) == codes.AlreadyPublished {
+			if e.Code == codes.AlreadyPublished {
 				a.Status = "present"
 				a.Reason = ""
 			}

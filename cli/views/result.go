@@ -268,7 +268,7 @@ func OutcomeLine(h runlog.Header) string {
 	if !rolledBack(h) || onlyTookOver(h) {
 		return CountsLine(h.Counts)
 	}
-	if h.Rollback == runlog.RollbackIncomplete || (h.Rollback == "" && mayHaveLeftChanges(h)) {
+	if h.Rollback == runlog.RollbackIncomplete {
 		return "rollback attempted after " + CountsLine(h.Counts)
 	}
 	return "rolled back after " + CountsLine(h.Counts)
@@ -280,13 +280,6 @@ func onlyTookOver(h runlog.Header) bool {
 	changes := addCounts(h.Counts, h.Nested)
 	return len(h.Unfinished) > 0 && h.Rollback == runlog.RollbackComplete && changes.Created+changes.Updated+changes.Replaced+changes.Deleted == 0 &&
 		changes.Failed+changes.Unfinished <= len(h.Unfinished)
-}
-
-// mayHaveLeftChanges judges the rollback of release 0.5.0 or earlier, which stored no outcome. Such a run has a warning for each resource
-// that it could not revert, but no code that tells it from other warnings.
-func mayHaveLeftChanges(h runlog.Header) bool {
-	stopped := h.Cancelled() || h.Epoch > 1 // Only a recovery raises the epoch.
-	return stopped || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.LogicalID != "" })
 }
 
 func rolledBackStacks(list []Outcome) string {

@@ -52,8 +52,6 @@ func TestTheResultSaysWhetherTheRollbackWasComplete(t *testing.T) {
 		"complete, with a warning of the plan": {runlog.Header{Rollback: runlog.RollbackComplete, Diagnostics: warning}, "rolled back after"},
 		"incomplete":                           {runlog.Header{Rollback: runlog.RollbackIncomplete}, "rollback attempted after"},
 		"an earlier release":                   {runlog.Header{Epoch: 1}, "rolled back after"},
-		"an earlier release, with a warning":   {runlog.Header{Epoch: 1, Diagnostics: warning}, "rollback attempted after"},
-		"an earlier release, interrupted":      {runlog.Header{Epoch: 2}, "rollback attempted after"},
 	} {
 		c.header.Command = runlog.CommandDeploy
 		c.header.Phase = "rollback"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -59,7 +60,7 @@ func TestEachDeployIsCountedOnce(t *testing.T) {
 		return runlog.Event{Type: runlog.RunFinished, RunID: id, Root: "top", Command: command, Result: result}
 	}
 	cancelled := end("top", runlog.CommandDeploy, runlog.ResultFailed)
-	cancelled.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled}
+	cancelled.Failure = &runlog.Failure{Code: codes.Cancelled, Summary: runlog.SummaryCancelled}
 	published := end("top", runlog.CommandDeploy, runlog.ResultSucceeded)
 	published.Audit = &runlog.Audit{Options: []string{"assetsOnly"}}
 	events := []runlog.Event{

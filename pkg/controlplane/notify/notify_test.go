@@ -148,7 +148,7 @@ func TestWhichFailuresArePublished(t *testing.T) {
 		{name: "an approved run", by: reviewed, want: true},
 		{name: "a followed run that a second approver has rejected", by: reviewed, change: func(e *runlog.Event) { e.Failure.Code = codes.Rejected }},
 		{name: "a success", by: detached, change: func(e *runlog.Event) { e.Result = runlog.ResultSucceeded }},
-		{name: "a cancelled run", by: detached, change: func(e *runlog.Event) { e.Failure.Summary = runlog.SummaryCancelled }},
+		{name: "a cancelled run", by: detached, change: func(e *runlog.Event) { e.Failure.Code = codes.Cancelled }},
 		{name: "the run of one stack", by: detached, change: func(e *runlog.Event) { e.RunID = "r1-web" }},
 		{name: "a plan", by: detached, change: func(e *runlog.Event) { e.Command = runlog.CommandPlan }},
 	} {

@@ -132,7 +132,7 @@ func (p *Plane) deployAgain(ctx context.Context, d draft, templates *upload.Pack
 	}
 	// After an error or an interruption the caller still needs the ID, to follow or cancel the run.
 	h, _ := p.awaitPlanned(ctx, s.RunID)
-	if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return codes.Of(d) == codes.AssetOmitted }) {
+	if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.AssetOmitted }) {
 		return "", nil
 	}
 	return s.RunID, nil

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -18,9 +19,9 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 	bucket := assetstore.CDKNames("", "111122223333", "eu-west-1").Targets("111122223333", "eu-west-1")[0]
 	own := &asset.MissingTargetError{Target: bucket, Next: assetstore.HowToCreate(bucket, true)}
 	other := &asset.MissingTargetError{Target: bucket, Next: assetstore.HowToCreate(bucket, false)}
-	publishing := func(message string) func(*timeline.Run) {
+	publishing := func(code, message string) func(*timeline.Run) {
 		return func(r *timeline.Run) {
-			op := &timeline.Op{Status: timeline.Failed, End: 1, Error: &runlog.OpError{Kind: provider.KindFailed, Message: message}}
+			op := &timeline.Op{Status: timeline.Failed, End: 1, Code: code, Error: &runlog.OpError{Kind: provider.KindFailed, Message: message}}
 			op.Action = string(plan.ActionPublish)
 			r.Ops = []*timeline.Op{op}
 		}
@@ -33,13 +34,13 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 		command bool
 	}{
 		{"the deploy is refused", func(r *timeline.Run) {
-			r.Diagnostics = diag.Diagnostics{{Severity: diag.Error, Summary: own.Summary(), Next: own.Next}}
+			r.Diagnostics = diag.Diagnostics{{Severity: diag.Error, Code: codes.AssetStorageMissing, Summary: own.Summary(), Next: own.Next}}
 		}, bootstrap, true},
-		{"publishing fails in the own account", publishing("asset code: looking for a.zip in bucket b: " + own.Error()), bootstrap, true},
-		{"publishing fails in another account", publishing(other.Error()), "--region eu-west-1` with credentials of account 111122223333", false},
-		{"an earlier release recorded the error of S3", publishing("asset code: looking for a.zip in bucket b: finding the region of bucket b: " +
+		{"publishing fails in the own account", publishing(codes.AssetStorageMissing, "asset code: looking for a.zip in bucket b: "+own.Error()), bootstrap, true},
+		{"publishing fails in another account", publishing(codes.AssetStorageMissing, other.Error()), "--region eu-west-1` with credentials of account 111122223333", false},
+		{"S3 has not found the bucket", publishing(codes.AssetStorageNotFound, "asset code: looking for a.zip in bucket b: finding the region of bucket b: "+
 			"operation error S3: HeadBucket, https response error StatusCode: 404, RequestID: 1, NotFound: "), "slipway onboard --assets-only", false},
-		{"the registry has no repository", publishing("the registry of account 111122223333 in eu-west-1 refuses image r:t: NAME_UNKNOWN"), "slipway onboard --assets-only", false},
+		{"the registry has no repository", publishing("", "the registry of account 111122223333 in eu-west-1 refuses image r:t: NAME_UNKNOWN"), "slipway onboard --assets-only", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			run := timeline.New("r")

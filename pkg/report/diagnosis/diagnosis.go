@@ -195,12 +195,12 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 		c := Cause{
 			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
 			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.retryCommand(h)},
-			code: codes.Of(d),
+			code: d.Code,
 		}
-		switch code := codes.Of(d); {
-		case code == codes.StackLocked && d.LogicalID == "":
+		switch {
+		case d.Code == codes.StackLocked && d.LogicalID == "":
 			c.Kind, c.Commands = "locked", []string{rd.retryCommand(h, "--wait-for-lock", "10m")}
-		case code == codes.AssetStorageMissing:
+		case d.Code == codes.AssetStorageMissing:
 			c.Kind, c.Commands = kindAssetStorage, append(commandsIn(d.Next), c.Commands...)
 		}
 		found = append(found, c)

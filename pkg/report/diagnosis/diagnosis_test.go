@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -149,7 +150,9 @@ func TestFailuresComeBeforeOperationsThatAreBeingRetried(t *testing.T) {
 
 func TestAnInterruptedRunIsDiagnosed(t *testing.T) {
 	for want, end := range map[string]func(*timeline.Run){
-		"cancelled [slipway deploy Shop]":   func(r *timeline.Run) { r.Failure = &runlog.Failure{Summary: runlog.SummaryCancelled} },
+		"cancelled [slipway deploy Shop]": func(r *timeline.Run) {
+			r.Failure = &runlog.Failure{Code: codes.Cancelled, Summary: runlog.SummaryCancelled}
+		},
 		"interrupted [slipway deploy Shop]": func(r *timeline.Run) { r.Abandoned = true },
 		"interrupted [slipway runs show 7]": func(r *timeline.Run) { r.Abandoned, r.Owner = true, "me by rollout 7" },
 		"interrupted [slipway runs show r]": func(r *timeline.Run) { r.Abandoned, r.Command = true, runlog.CommandDestroy },

@@ -47,7 +47,7 @@ var (
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	e := op.Error
 	region := r.Stack.Region
-	if f, ok := assetStorage(codes.OfMessage(op.Code, e.Message), e.Message); ok && op.Action == string(plan.ActionPublish) {
+	if f, ok := assetStorage(op.Code, e.Message); ok && op.Action == string(plan.ActionPublish) {
 		return f
 	}
 	usual, known := byKind[e.Kind]

@@ -150,7 +150,7 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return codes.Of(d) != codes.RevertDiffers }) {
+		if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code != codes.RevertDiffers }) {
 			strict := p.job
 			strict.key = strictKey(p.key)
 			strict.work.Options.Lenient = false
@@ -263,7 +263,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 		return d.Stack != "" && !slices.ContainsFunc(stacks, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
 	})
 	for i, d := range shown.Warnings {
-		if code := codes.Of(d); p.Version != "" && (code == codes.DataLoss || code == codes.IndexRebuilt) {
+		if p.Version != "" && (d.Code == codes.DataLoss || d.Code == codes.IndexRebuilt) {
 			shown.Warnings[i].Next = "Approving the revert accepts that."
 		} else if p.Version == "" {
 			advice, _ := stepAdvice(d.Next)

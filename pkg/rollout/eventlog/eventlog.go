@@ -145,11 +145,22 @@ func HasReason(failure *rollout.Data, code string) bool {
 	return failure != nil && failure.Reason == spec.ReasonPrefix+code
 }
 
+// fillInCode gives an event that was stored without a code the one that NeedsNewRollout or Reverts tests.
+func (e *Event) fillInCode() {
+	switch {
+	case e.Code != "":
+	case e.Type == rollout.StepFailed && codes.OfMessage("", e.Data.Error) == codes.NeedsNewRollout:
+		e.Code = codes.NeedsNewRollout
+	case (e.Type == RevertSucceeded || e.Type == RevertFailed) && codes.OfMessage("", e.Message) == codes.RevertLacksStacks:
+		e.Code = codes.RevertLacksStacks
+	}
+}
+
 // NeedsNewRollout reports whether a rollout's last failure is one that a retry can't fix.
 func NeedsNewRollout(events []Event) bool {
 	for _, e := range slices.Backward(events) {
 		if e.Type == rollout.StepFailed {
-			return codes.OfMessage(e.Code, e.Data.Error) == codes.NeedsNewRollout
+			return e.Code == codes.NeedsNewRollout
 		}
 	}
 	return false
@@ -161,7 +172,7 @@ func Reverts(events []Event) (list []Revert) {
 		if e.Type == RevertSucceeded || e.Type == RevertFailed {
 			list = append(list, Revert{
 				Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message,
-				LacksStacks: codes.OfMessage(e.Code, e.Message) == codes.RevertLacksStacks,
+				LacksStacks: e.Code == codes.RevertLacksStacks,
 			})
 		}
 	}

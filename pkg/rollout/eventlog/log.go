@@ -73,6 +73,7 @@ func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) 
 		if e.Number != known+i+1 {
 			break
 		}
+		e.fillInCode()
 		out = append(out, e)
 	}
 	return out, err

@@ -50,7 +50,7 @@ type Plan struct {
 // Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
 func Differences(p Plan) (sentences []string) {
 	for _, d := range p.Warnings {
-		if codes.Of(d) == codes.RevertDiffers {
+		if d.Code == codes.RevertDiffers {
 			sentences = append(sentences, "In "+p.Step.Environment+", "+texts.JoinNonEmpty("/", d.Stack, d.LogicalID)+": "+d.Detail)
 		}
 	}

@@ -3,12 +3,10 @@ package runlog
 import (
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 )
 
-// A run that was stopped early has the result FAILED. Its failure's code distinguishes it from a run with an error. Releases up to
-// 0.5.0 test these summaries instead, so their text must not change.
+// A run that was stopped early has the result FAILED. Its failure's code distinguishes it from a run with an error.
 const (
 	// SummaryCancelled may be followed by the name of the user who cancelled the run.
 	SummaryCancelled = "the run was cancelled"
@@ -16,10 +14,8 @@ const (
 	SummaryNotBegun = "the run was not begun"
 )
 
-// HasCode reports whether the failure has the given code. It also recognizes some failures that were stored without one. f may be nil.
-func (f *Failure) HasCode(code string) bool {
-	return f != nil && codes.Of(diag.Diagnostic{Code: f.Code, Summary: f.Summary, Detail: f.Detail}) == code
-}
+// HasCode reports whether the failure has the given code. f may be nil.
+func (f *Failure) HasCode(code string) bool { return f != nil && f.Code == code }
 
 // Cancelled reports whether the failure is a cancellation. f may be nil.
 func (f *Failure) Cancelled() bool { return f.HasCode(codes.Cancelled) }

@@ -13,7 +13,8 @@ func Encode(entry any) ([]byte, error) { return documents.Encode(entry) }
 
 // Decode decodes a stored entry into a *Header, an *Op or an *Event. The `file` argument is the name that the entry is stored under. If
 // this release can't read the entry, Decode returns an error from package format. Decode also rejects an operation whose provider.Handle
-// (the token for polling it) was written by a newer release. Only that release can determine the operation's outcome.
+// (the token for polling it) was written by a newer release. Only that release can determine the operation's outcome. An entry
+// of an earlier release gets the fields that it lacks (see earlier.go).
 func Decode(file string, body []byte, entry any) error {
 	if err := documents.Decode(file, body, entry); err != nil {
 		return err
@@ -21,14 +22,17 @@ func Decode(file string, body []byte, entry any) error {
 	missing := ""
 	switch e := entry.(type) {
 	case *Header:
+		e.fillIn()
 		if e.RunID == "" {
 			missing = "runId"
 		}
 	case *Event:
+		e.fillIn()
 		if e.ID == "" {
 			missing = "id"
 		}
 	case *Op:
+		e.fillIn()
 		if e.OpID == "" {
 			missing = "opId"
 		}

@@ -129,7 +129,7 @@ type Counts struct {
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.
 type Failure struct {
-	// Code identifies the kind of failure, such as "operation_failed". It is empty if a release up to 0.5.0 has stored the failure.
+	// Code identifies the kind of failure, such as "operation_failed". It may be empty if a release up to 0.5.0 has stored the failure.
 	Code      string `json:"code,omitempty"`
 	Summary   string `json:"summary"`
 	Detail    string `json:"detail,omitempty"`
@@ -198,8 +198,8 @@ type Header struct {
 	SidecarETag string `json:"sidecarEtag,omitempty"`
 	// Phase is the engine's current phase: forward, cleanup or rollback.
 	Phase string `json:"phase,omitempty"`
-	// Rollback says how the automatic rollback of a deploy has ended. It is empty if there was none, and in the headers of release 0.5.0
-	// and earlier.
+	// Rollback says how the automatic rollback of a deploy has ended. It is empty if there was none. A rollback of release 0.5.0 or
+	// earlier is never known to be complete, so its outcome is empty or incomplete.
 	Rollback Rollback `json:"rollback,omitempty"`
 
 	CreatedAt  time.Time `json:"createdAt"`

@@ -13,7 +13,6 @@ const (
 // Waiting says what a run waits for.
 type Waiting struct {
 	// For is the kind of wait: "approval", "queue", "lock", or "run". The value "run" means waiting for an earlier deploy, upload or rollout.
-	// Release 0.3.0 does not set this field.
 	For string `json:"for,omitempty"`
 	// Reason is a human-readable description of the wait.
 	Reason string `json:"reason,omitempty"`
@@ -25,15 +24,10 @@ type Waiting struct {
 	Place int `json:"place,omitempty"`
 }
 
-// Kind returns w.For. For a header from release 0.3.0, which lacks that field, it infers the value. It returns "" if w is nil.
+// Kind returns w.For, or "" if w is nil.
 func (w *Waiting) Kind() string {
-	switch {
-	case w == nil:
+	if w == nil {
 		return ""
-	case w.For != "":
-		return w.For
-	case w.Place > 0:
-		return ForQueue
 	}
-	return ForApproval
+	return w.For
 }

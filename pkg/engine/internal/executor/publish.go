@@ -98,6 +98,7 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 	case stopped != nil:
 		op.Status = runlog.OpSkipped
 		op.Reason = errCancelled.Error()
+		op.Code = codes.Cancelled
 	default:
 		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Message: withAdvice(failure), Err: failure})
 		op.Code = codeOfFailure(failure)

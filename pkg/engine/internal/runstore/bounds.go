@@ -113,7 +113,7 @@ func boundedDiagnostics(all diag.Diagnostics) diag.Diagnostics {
 
 // omittedCount returns how many omitted diagnostics d stands for, or 0 if it is an ordinary one.
 func omittedCount(d diag.Diagnostic) int {
-	if codes.Of(d) != codes.DiagnosticsOmitted {
+	if d.Code != codes.DiagnosticsOmitted {
 		return 0
 	}
 	n, _ := strconv.Atoi(strings.TrimFunc(d.Summary, func(r rune) bool { return !unicode.IsDigit(r) })) // The summary has only this number.

@@ -44,7 +44,7 @@ func ReportedAction(op runlog.Op, planned plan.Action) string {
 
 // Postponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
 func Postponed(op runlog.Op) bool {
-	return op.Status == runlog.OpSkipped && hasCode(op, codes.DeletePostponed)
+	return op.Status == runlog.OpSkipped && op.Code == codes.DeletePostponed
 }
 
 // ReasonReplicated is the reason of a postponed delete.
@@ -65,16 +65,14 @@ const ReasonNotRepeated = "its outcome is unknown, because the run has lost its 
 
 // NotRepeated reports whether the operation has ended with ReasonNotRepeated.
 func NotRepeated(op runlog.Op) bool {
-	return op.Status == runlog.OpSkipped && hasCode(op, codes.NotRepeated)
+	return op.Status == runlog.OpSkipped && op.Code == codes.NotRepeated
 }
 
 // Unchanged reports whether the operation turned out to have nothing to do. Its resource counts as unchanged.
-func Unchanged(op runlog.Op) bool { return hasCode(op, codes.Unchanged) }
+func Unchanged(op runlog.Op) bool { return op.Code == codes.Unchanged }
 
 // AlreadyPublished reports whether every destination already had the operation's asset.
-func AlreadyPublished(op runlog.Op) bool { return hasCode(op, codes.AlreadyPublished) }
+func AlreadyPublished(op runlog.Op) bool { return op.Code == codes.AlreadyPublished }
 
 // Cancelled reports whether the operation was skipped only because its run was cancelled.
-func Cancelled(op runlog.Op) bool { return hasCode(op, codes.Cancelled) }
-
-func hasCode(op runlog.Op, code string) bool { return codes.OfMessage(op.Code, op.Reason) == code }
+func Cancelled(op runlog.Op) bool { return op.Code == codes.Cancelled }

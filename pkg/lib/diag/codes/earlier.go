@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
-// Of returns the code of a diagnostic that an earlier release may have stored or sent. It is "" if the diagnostic has no code, and its
-// words are not those of a code that Slipway's logic tests.
+// Of returns the code of a diagnostic that an earlier release may have stored. It is "" if the diagnostic has no code, and its words are
+// not those of a code that Slipway's logic tests. Only the code that decodes a run log calls it, and all other code reads the field.
 func Of(d diag.Diagnostic) string {
 	if d.Code != "" {
 		return d.Code
@@ -32,9 +32,6 @@ var (
 
 // fromWords derives a code from the words of releases up to 0.5.0, which stored no codes. It is the only function that may do so. Its
 // words are those of the stored data, so they must not follow when a message is reworded.
-//
-// Those releases test the same words in what later releases store. The messages therefore keep them too, as long as an earlier release
-// can share a state bucket or a control plane with this one.
 func fromWords(summary, detail, next string) string {
 	switch summary {
 	case "the run was not begun":
