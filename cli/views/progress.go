@@ -159,7 +159,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		p.command = cmp.Or(p.command, e.Command)
 	case runlog.Planned:
 		r.total = e.Total
-		delete(p.stacks, p.plannedAs(r.stack))
+		delete(p.stacks, p.names.Key(r.stack))
 		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + p.stackName(e), detail: texts.Plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
 	case runlog.OpStarted, runlog.AssetStarted:
 		p.start(e)
@@ -320,7 +320,7 @@ func (p *progress) name(e runlog.Event) string {
 	if stack.Name == "" {
 		stack = p.run(e).stack
 	}
-	_, planned := p.expected[p.plannedAs(stack)]
+	_, planned := p.expected[p.names.Key(stack)]
 	switch {
 	case e.LogicalID == "":
 		return Clean(p.constructs.Stack(p.names.Label(stack)))
@@ -399,17 +399,6 @@ const neverStartedMillis = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
 	return Clean(cmp.Or(p.constructs.Stack(p.names.Label(addrs.OfEvent(e))), e.LogicalID))
-}
-
-// plannedAs returns the key under which p.expected lists a stack. Events from a control plane of release 0.2.0 have no account. They are
-// matched by stack name and region, which identified a stack uniquely in that release.
-func (p *progress) plannedAs(stack runlog.StackRef) string {
-	for _, known := range p.names.Named(stack.Name) {
-		if stack.Account == "" && known.Region == stack.Region {
-			stack = known
-		}
-	}
-	return p.names.Key(stack)
 }
 
 // ErrorText writes a failed operation's error on one line: "AccessDenied: message".

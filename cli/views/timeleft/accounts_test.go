@@ -15,7 +15,7 @@ func TestAFinishedStackDoesNotAffectTheSameNameInAnotherAccount(t *testing.T) {
 	f := New(nil, []plan.StackView{planned("1", "us"), planned("2", "us"), planned("2", "eu")})
 	f.Events([]runlog.Event{
 		{Type: runlog.RunFinished, Stack: "web", Account: "1", Region: "us"},
-		{Type: runlog.RunFinished, Stack: "web", Region: "eu"}, // the event as written by a control plane of release 0.2.0
+		{Type: runlog.RunFinished, Stack: "web", Account: "2", Region: "eu"},
 	})
 	if _, waits := f.left[Operation{Stack: "web", Account: "2", Region: "us", LogicalID: "Jobs", Action: "create"}]; !waits || len(f.left) != 1 {
 		t.Errorf("these operations are left: %v", f.left)

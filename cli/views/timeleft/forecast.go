@@ -87,11 +87,6 @@ func (f *Forecast) await(op Operation, began time.Time) {
 // Events updates the forecast with the run's new events.
 func (f *Forecast) Events(list []runlog.Event) {
 	for _, e := range list {
-		for stack := range f.requested {
-			if e.Account == "" && stack.Name == e.Stack && stack.Region == e.Region {
-				e.Account = stack.Account // a control plane of release 0.2.0 omits the account
-			}
-		}
 		switch op := operationOf(e); e.Type {
 		case runlog.Planned, runlog.PlannedMore:
 			if f.planUnknown && e.Stack != "" && e.Outline != nil {

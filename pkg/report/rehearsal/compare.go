@@ -44,9 +44,9 @@ func (r Rehearsal) Compare(events []runlog.Event) (c Comparison, ok bool) {
 	var first, last time.Time
 	for _, e := range events {
 		step, predicted := steps[[5]string{e.Account, e.Stack, e.Region, e.LogicalID, e.Action}]
-		// Release 0.2.0 recorded no account in events and rehearsals, so ignore the account if either side lacks it.
+		// Release 0.2.0 recorded no account in a rehearsal.
 		for _, s := range r.Stacks {
-			if !predicted && (e.Account == "" || s.Account == "") {
+			if !predicted && s.Account == "" {
 				step, predicted = steps[[5]string{s.Account, e.Stack, e.Region, e.LogicalID, e.Action}]
 			}
 		}
