@@ -2,6 +2,8 @@ package request
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -61,6 +63,25 @@ func (m Moves) Denial(source, target runlog.StackRef) *diag.Diagnostic {
 		return nil
 	}
 	return cmp.Or(m.RightsFor(source).Denied, m.RightsFor(target).Denied)
+}
+
+// ConvertArrivals turns the arrivals in a stored plan request of release 0.5.0 or earlier into Moves.Prepared.
+func (r *Request) ConvertArrivals() {
+	for _, s := range r.Stacks {
+		if s.Restore == nil {
+			continue
+		}
+
+		for _, name := range slices.Sorted(maps.Keys(s.Restore.Stacks)) {
+			part := s.Restore.Stacks[name]
+			for _, a := range part.Arrivals {
+				m := tasks.Move{From: a.FromStack + "." + a.FromID, To: name + "." + a.LogicalID, Account: s.Account, Region: s.Region}
+				r.Moves.Prepared = append(r.Moves.Prepared, m)
+			}
+			part.Arrivals = nil
+			s.Restore.Stacks[name] = part
+		}
+	}
 }
 
 // Moved has the ETags of a stack's state before and after the moves of its deployment.

@@ -23,7 +23,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -78,12 +77,6 @@ func refactorOf(req request.Request, f movesFile) request.Request {
 
 // draftMoves is step 1. It makes the planner start from the moved state, and adds to the request what the moves need and change.
 func (e deploymentRun) draftMoves(ctx context.Context, h runlog.Header, req *request.Request, planning *planner.Planner) (dueMoves, error) {
-	for _, s := range req.Stacks {
-		restore.Arrived(s.Restore, func(stack string, a restore.Arrival) {
-			m := tasks.Move{From: a.FromStack + "." + a.FromID, To: stack + "." + a.LogicalID, Account: s.Account, Region: s.Region}
-			req.Moves.Prepared = append(req.Moves.Prepared, m)
-		})
-	}
 	if !req.Moves.HasEntries() && len(req.Moves.Prepared) == 0 {
 		return dueMoves{}, nil
 	}

@@ -8,8 +8,6 @@ package restore
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -104,35 +102,17 @@ type Stack struct {
 	// Retained holds, by logical ID, the last state entries of resources that were removed from the stack but may still exist in AWS. A
 	// revert reuses all of these resources. Any other deploy reuses one only where it would otherwise create or replace a resource.
 	Retained map[string]*state.Resource `json:"retained,omitempty"`
-	// Arrivals are the resources that a refactor will move into the stack before the deploy. The field is set only for a plan.
-	//
-	// Deprecated: Use Moves.Prepared of the request. Only the plans of release 0.5.0 and earlier have these.
+	// Arrivals is what the plans of release 0.5.0 and earlier have stored instead of their request's Moves.Prepared. It is empty in a
+	// request that has been read.
 	Arrivals []Arrival `json:"arrivals,omitempty"`
-	// Departures are the logical IDs of the resources that a refactor will move out of the stack. The field is set only for a plan.
-	//
-	// Deprecated: They follow from the arrivals.
-	Departures []string `json:"departures,omitempty"`
 }
 
 // Arrival is a resource that a refactor will move to a logical ID in this stack.
 type Arrival struct {
 	LogicalID string `json:"logicalId"`
 	// FromStack and FromID are the resource's current stack and logical ID.
-	FromStack string          `json:"fromStack"`
-	FromID    string          `json:"fromId"`
-	Resource  *state.Resource `json:"resource"`
-}
-
-// Arrived calls a function for each resource that the plan of an earlier release expects to move. s may be nil.
-func Arrived(s *Spec, visit func(stack string, a Arrival)) {
-	if s == nil {
-		return
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.Stacks)) {
-		for _, a := range s.Stacks[name].Arrivals {
-			visit(name, a)
-		}
-	}
+	FromStack string `json:"fromStack"`
+	FromID    string `json:"fromId"`
 }
 
 // Reverts reports whether the deploy is a revert. s may be nil.

@@ -36,11 +36,15 @@ func Get(ctx context.Context, s objectstore.Store, key string, v any) error {
 // Decode decodes the body of the document with this key into v. It refuses a document that is newer, damaged or incomplete.
 func Decode(key string, body []byte, v any) error {
 	kind := document()
-	if _, ok := v.(*request.Request); ok {
+	req, isRequest := v.(*request.Request)
+	if isRequest {
 		kind.Newest = request.AccountsVersion
 	}
 	if err := kind.Decode(key, body, v); err != nil {
 		return err
+	}
+	if isRequest {
+		req.ConvertArrivals()
 	}
 	if c, ok := v.(complete); ok {
 		if missing := c.Missing(); missing != "" {
