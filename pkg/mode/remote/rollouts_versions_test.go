@@ -136,7 +136,7 @@ func TestAnOrderCannotClaimAnotherRolloutsVersionOrUpload(t *testing.T) {
 	claim := func(o *spec.Order) {
 		s.must(format.Unmarshal([]byte(`{"environments":{"production":{"account":"333333333333"}},
 			"flow":{"environments":{"production":{"services":{"web":{}}}},"steps":[`+toProduction+`]}}`), o))
-		o.Start = &spec.Start{Version: first.ID, Rank: "9999"}
+		o.Start = spec.Start{Version: first.ID, Rank: "9999"}
 		o.Origin = spec.Origin{Upload: first.Origin.Upload, FirstUpload: first.Origin.Upload, Assembly: first.Origin.Assembly}
 	}
 	s.order.Flow, s.order.Environments = nil, nil

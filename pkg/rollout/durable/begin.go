@@ -26,7 +26,7 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 
 // BeginAmong is Begin for a caller whose admission rules cover only some stacks. A revert chooses among the apps that have such a stack.
 func (e *Engine) BeginAmong(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) error {
-	stored, _, err := read[spec.Order](ctx, e, orderKey(o.ID))
+	stored, err := e.readOrder(ctx, o.ID)
 	if err == nil && stored == nil {
 		stored, err = e.create(ctx, o, secrets, covered)
 	}
@@ -52,7 +52,7 @@ const maxSubjectLength = 200
 // create fills in the remaining fields of o, the definition of a new rollout. It stores the definition together with the app version to
 // deploy, and returns the stored definition.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) (*spec.Order, error) {
-	o.Start = &spec.Start{Version: o.ID}
+	o.Start = spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
 	o.Origin.SourceURL = audit.SourceURL(o.Origin.SourceURL)
 	o.Origin.Subject = texts.Clip(o.Origin.Subject, maxSubjectLength)
@@ -112,7 +112,7 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 		return commandError("retry_refused", what, "a newer rollout has superseded it", "Start a new rollout.")
 	case failed.Revert != nil:
 		return commandError("retry_refused", what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
-	case failed.Start == nil:
+	case failed.Legacy:
 		return commandError("retry_refused", what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
 	}
 	o.Name = failed.Name
@@ -274,9 +274,7 @@ func started(o *spec.Order) eventlog.Event {
 		e.Commit = o.Origin.Commit
 		e.Subject = o.Origin.Subject
 	}
-	if o.Start != nil {
-		e.Sequence = o.Start.Sequence
-	}
+	e.Sequence = o.Start.Sequence
 	return fitted(e)
 }
 

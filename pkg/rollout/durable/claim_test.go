@@ -21,7 +21,7 @@ var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Na
 // rollout has a higher rank. claimAs returns the new run's ID, and the IDs of the earlier runs that it must wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
-	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replayLog{}}
+	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: spec.Start{Rank: rank}}, j: &replayLog{}}
 	runID = state.DeploymentRunID(t.now(), uint32(t.random()))
 	earlier, err := t.claim(w.t.Context(), contested, runID, runlog.CommandDeploy, nil)
 	w.must(err)
@@ -106,7 +106,7 @@ func TestAFailedRevertDoesNotHideAChangeOfAnotherTool(t *testing.T) {
 		states := &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
 		w.engine.Runs.States = states
 		rolloutOf := func(rank, baseline string) *turn {
-			start := &spec.Start{Rank: rank, Baseline: map[string]string{contested.String(): baseline}}
+			start := spec.Start{Rank: rank, Baseline: map[string]string{contested.String(): baseline}}
 			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start, CreatedAt: time.Now()}, j: &replayLog{}}
 		}
 		earlier := rolloutOf("2", "before the hotfix")

@@ -21,9 +21,19 @@ import (
 
 // Order returns the spec that a rollout was started with.
 func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
-	o, _, err := read[spec.Order](ctx, e, orderKey(id))
+	o, err := e.readOrder(ctx, id)
 	if err == nil && o == nil {
 		err = commandError("rollout_not_found", "there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
+	}
+	return o, err
+}
+
+// readOrder returns a stored order, or nil if there is none. It gives an order of release 0.2.0 the Start that it lacks.
+func (e *Engine) readOrder(ctx context.Context, id string) (*spec.Order, error) {
+	o, _, err := read[spec.Order](ctx, e, orderKey(id))
+	if o != nil && o.Start.Version == "" && o.Start.Rank == "" {
+		o.Start = spec.Start{Version: o.ID, Rank: o.RankAfter(nil)}
+		o.Legacy = true
 	}
 	return o, err
 }
@@ -40,7 +50,7 @@ func (e *Engine) Latest(ctx context.Context, covered func(runlog.StackRef) bool)
 
 	for batch := range slices.Chunk(ids, ordersAtOnce) {
 		matches, err := parallel.Map(batch, func(id string) (bool, error) {
-			o, _, err := read[spec.Order](ctx, e, orderKey(id))
+			o, err := e.readOrder(ctx, id)
 			return o != nil && slices.ContainsFunc(stackRefsOf(o.Targets()), covered), err
 		})
 		if err != nil {

@@ -133,7 +133,7 @@ func exists(dir string) bool {
 
 // CanFetch reports whether this machine can get the assembly of a rollout. Release 0.2.0 kept it only on the machine that began the rollout.
 func (s LocalSite) CanFetch(o *spec.Order) bool {
-	return o.Start != nil || len(o.Stacks) == 0 || exists(s.folder(o.ID))
+	return !o.Legacy || len(o.Stacks) == 0 || exists(s.folder(o.ID))
 }
 
 // Copied lists the rollouts whose directory on this machine is older than the given time.

@@ -190,7 +190,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 		jobs = append(jobs, p.job)
 	}
 	limit := planConcurrency
-	if t.order.Start == nil {
+	if t.order.Legacy {
 		// Release 0.2.0 started this rollout. Its state machine may still be executing the rollout, and can run only one job at a time.
 		limit = 1
 	}

@@ -53,7 +53,7 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 			}
 		}
 	}
-	if t.Simulated || t.order.Start == nil || len(jobs) < 2 {
+	if t.Simulated || t.order.Legacy || len(jobs) < 2 {
 		return nil, nil
 	}
 	if err := t.runJobs(ctx, jobs, planConcurrency); err != nil {

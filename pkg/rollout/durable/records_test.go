@@ -32,7 +32,7 @@ func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
 			w.must(w.engine.updateRecords(ctx, []runlog.StackRef{stack}, func(r *versions.Record) { r.Push(versions.Version{ID: id}) }))
 		}
 		_, late := write(ctx, w.engine, stopKey("ended-lately"), &spec.Failure{}, "")
-		_, order := write(ctx, w.engine, orderKey("retry"), &spec.Order{Start: &spec.Start{Version: "retried"}}, "")
+		_, order := write(ctx, w.engine, orderKey("retry"), &spec.Order{Start: spec.Start{Version: "retried"}}, "")
 		_, open := write(ctx, w.engine, openKey("retry"), &runner{}, "")
 		w.must(errors.Join(late, order, open, w.engine.forgetVersions(ctx)))
 		if left, err := store.StoredBefore(ctx, time.Now().Add(time.Second)); err != nil || fmt.Sprint(left) != "[ended-lately new remembered retried]" {

@@ -42,7 +42,7 @@ type refusal struct {
 
 // noteRefusal adds a refusal to the replay log, unless that has one for the same run. If r has no run, it gets a new ID.
 func (t *turn) noteRefusal(r refusal) {
-	if t.order.Start == nil { // The state machine of release 0.2.0 can't execute a run beside another.
+	if t.order.Legacy { // The state machine of release 0.2.0 can't execute a run beside another.
 		return
 	}
 	if slices.ContainsFunc(t.j.Refusals, func(noted refusal) bool { return noted.Run == r.Run }) {

@@ -32,7 +32,7 @@ import (
 // failure, afterFailure returns the revert to perform. Otherwise it returns nil.
 func (t *turn) afterFailure(ctx context.Context) (*revertProgress, error) {
 	failure := t.summary.Failure
-	if failure == nil || failure.Stage == "" || t.order.Start == nil || !blamesVersion(failure) {
+	if failure == nil || failure.Stage == "" || t.order.Legacy || !blamesVersion(failure) {
 		return nil, nil
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {

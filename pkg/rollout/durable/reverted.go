@@ -14,7 +14,7 @@ import (
 // revertedBefore returns a sentence for each environment that this rollout has deployed to, and that has since been reverted. It considers
 // only the steps before the given position in the list of steps. It ignores a stack that a later step deploys again.
 func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []int) ([]string, error) {
-	if o.Start == nil {
+	if o.Legacy {
 		return nil, nil
 	}
 	deployed := slices.DeleteFunc(o.Targets(), func(t spec.Target) bool { return !o.DeploysBefore(position, t) || o.DeploysFrom(position, t) })

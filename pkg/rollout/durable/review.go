@@ -26,7 +26,7 @@ const namesPerWarning = 8
 // review reviews the jobs of the current call, and binds them to their plans. It stores the failure of a job that must not run. While it
 // plans or waits for an approval, the error is a *step.
 func (t *turn) review(ctx context.Context, jobs []job) error {
-	if t.order.Start == nil { // Release 0.2.0 had no levels, and its replay log has room for only one job of a call.
+	if t.order.Legacy { // Release 0.2.0 had no levels, and its replay log has room for only one job of a call.
 		return nil
 	}
 	unstarted := slices.DeleteFunc(slices.Clone(jobs), func(j job) bool {

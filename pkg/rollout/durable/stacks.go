@@ -270,7 +270,7 @@ func (t *turn) claimAll(ctx context.Context, w Work, req run.Request, states []o
 		return "", err
 	}
 
-	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil
+	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && !t.order.Legacy
 	app := ""
 	if pushes {
 		if app, err = t.appOf(ctx, w.Environment()); err != nil {

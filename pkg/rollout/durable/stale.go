@@ -226,7 +226,7 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 	switch {
 	case f.j.Revert.Open():
 		return spec.Failf("stale", "the revert is stale: %s", fmt.Sprintf(format, args...))
-	case f.order.Start == nil:
+	case f.order.Legacy:
 	case newer:
 		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
 	default:
@@ -248,7 +248,7 @@ func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef,
 		}
 	}
 	switch {
-	case f.order.Start != nil:
+	case !f.order.Legacy:
 		return f.order.Start.Baseline[stack.String()] != now.Content, nil
 	case now.record != nil:
 		return now.modified.After(f.order.CreatedAt), nil
@@ -333,7 +333,7 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 // or watches alarms could examine the wrong version. A newer version that has not touched the stacks, for example because it waits for an
 // approval, does not count.
 func (t *turn) checkVersionUnchanged(ctx context.Context, work []Work) error {
-	if t.order.Start == nil || t.summary.Step == nil {
+	if t.order.Legacy || t.summary.Step == nil {
 		return nil
 	}
 	var deployed []spec.Target
@@ -377,7 +377,7 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 		return by, nil
 	}
 	by.change = "changed by rollout " + h.Audit.Rollout
-	other, _, err := read[spec.Order](ctx, f.Engine, orderKey(h.Audit.Rollout))
+	other, err := f.readOrder(ctx, h.Audit.Rollout)
 	if other != nil {
 		by.rank = other.Rank()
 	}

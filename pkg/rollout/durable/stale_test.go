@@ -35,7 +35,7 @@ func TestAnotherToolThatReturnsToThePreviousStateMakesARolloutStale(t *testing.T
 				ctx := w.t.Context()
 				states := &state.Store{Objects: w.engine.Runs.Objects, Clock: w.engine.Runs.Clock}
 				w.engine.Runs.States = states
-				older := &spec.Order{ID: id, Start: &spec.Start{Rank: "1"}}
+				older := &spec.Order{ID: id, Start: spec.Start{Rank: "1"}}
 				_, err := write(ctx, w.engine, orderKey(id), older, "")
 				w.must(err)
 
@@ -61,7 +61,7 @@ func TestAnotherToolThatReturnsToThePreviousStateMakesARolloutStale(t *testing.T
 				_, err = w.engine.Runs.Log.CreateRun(ctx, h)
 				w.must(err)
 
-				newer := &spec.Order{ID: "newer", Start: &spec.Start{Rank: "2", Baseline: baseline}}
+				newer := &spec.Order{ID: "newer", Start: spec.Start{Rank: "2", Baseline: baseline}}
 				_, err = freshness{w.engine, newer, &replayLog{}}.check(ctx, contested, nil)
 				w.must(unlessFailure(err))
 				if _, stale := errors.AsType[*spec.Failure](err); stale != c.stale {

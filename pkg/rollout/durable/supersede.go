@@ -236,7 +236,7 @@ func (f freshness) hasSupersedingClaim(ctx context.Context, r *versions.Record) 
 	if r.Rank <= f.order.Rank() {
 		return false, nil
 	}
-	newer, _, err := read[spec.Order](ctx, f.Engine, orderKey(r.Rollout))
+	newer, err := f.readOrder(ctx, r.Rollout)
 	return newer != nil && newer.Revert == nil, err
 }
 

@@ -167,7 +167,7 @@ func (t *turn) report(ctx context.Context, c rollout.Call) error {
 	}
 	// Validate the rollout's steps when the first stage or step starts. By then the Starlark program has run its own checks, so its errors
 	// take precedence. The CLI validates the steps too, but a control plane can't rely on the CLI.
-	if starts := e.Type == rollout.StageStarted || e.Type == rollout.StepStarted; starts && t.order.Start != nil && !hasBegun(t.j.Events) {
+	if starts := e.Type == rollout.StageStarted || e.Type == rollout.StepStarted; starts && !t.order.Legacy && !hasBegun(t.j.Events) {
 		if problems := flowcheck.Problems(t.order); len(problems) > 0 {
 			t.emit(eventlog.Event{Type: rollout.StepFailed, Data: problems[0]})
 			return &spec.Failure{Reason: problems[0].Reason, Message: problems[0].Error}

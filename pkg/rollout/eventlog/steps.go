@@ -20,7 +20,7 @@ func Steps(o *spec.Order) []rollout.Data {
 	short := func(name string) string { return construct.Tail(name, maxNameLength) }
 	var list []rollout.Data
 	for _, s := range o.Steps() {
-		if o.Start == nil || s.Position[0] >= o.Start.FirstStep {
+		if s.Position[0] >= o.Start.FirstStep {
 			list = append(list, rollout.Data{Position: s.Position, Stage: short(s.Stage), StepType: short(s.Type), Environment: short(strings.Join(s.Environments, ", "))})
 		}
 	}

@@ -71,8 +71,11 @@ type Order struct {
 	// Revert is set if this rollout reverts environments to an earlier version. The caller then omits Flow and Stacks, and Slipway fills
 	// them in.
 	Revert *Revert `json:"revert,omitempty"`
-	// Start holds the values that Slipway computed when the rollout started. It is nil for a rollout started by release 0.2.0.
-	Start *Start `json:"start,omitempty"`
+	// Start holds the values that Slipway computed when the rollout started. It is zero until then.
+	Start Start `json:"start,omitzero"`
+	// Legacy is true if release 0.2.0 began the rollout, and stored no Start. The rollout replays with that release's program, so it has
+	// to get the same calls. It has no baseline and no kept assembly, and its state machine executes one run at a time.
+	Legacy bool `json:"-"`
 }
 
 // Retry identifies a failed rollout to run again.
@@ -132,12 +135,7 @@ type Return struct {
 }
 
 // Version returns the ID of the rollout whose assembly and parameters this one deploys.
-func (o *Order) Version() string {
-	if o.Start == nil {
-		return o.ID
-	}
-	return o.Start.Version
-}
+func (o *Order) Version() string { return o.Start.Version }
 
 // RunCaller returns the text that names the rollout and its caller in the locks and logs of its runs.
 func (o *Order) RunCaller() string { return o.Caller + " by rollout " + o.ID }
@@ -149,13 +147,8 @@ func SplitCaller(caller string) (name, principal string) {
 	return strings.TrimSuffix(strings.TrimSuffix(caller, principal), " as "), principal
 }
 
-// Rank returns the rollout's sort key, which is greater for newer rollouts. If o.Start is nil, the key is derived from o.CreatedAt.
-func (o *Order) Rank() string {
-	if o.Start == nil {
-		return o.RankAfter(nil)
-	}
-	return o.Start.Rank
-}
+// Rank returns the rollout's sort key, which is greater for newer rollouts.
+func (o *Order) Rank() string { return o.Start.Rank }
 
 // RankTime is the layout of the timestamp at the start of a rank (see Start.Rank).
 const RankTime = "20060102T150405.000"
@@ -278,7 +271,7 @@ func (o *Order) Arguments() map[string]any {
 		"callback_token": "kept by the host", "rollout_id": o.PublicID(), "organization_id": o.Organization,
 		"feature_flags": map[string]any{"hitl": true, "governance": len(o.Policies) > 0}, "approval_timeout": o.ApprovalTimeout,
 	}
-	if o.Start != nil {
+	if !o.Legacy {
 		arguments["first_step"] = o.Start.FirstStep
 	}
 	return arguments

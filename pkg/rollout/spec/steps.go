@@ -94,7 +94,7 @@ func (o *Order) ReleasedBy(request rollout.Data) []Step {
 			covered = s.Within(request.Position)
 		}
 		switch {
-		case !covered || o.Start != nil && s.Position[0] < o.Start.FirstStep:
+		case !covered || s.Position[0] < o.Start.FirstStep:
 		case s.Type == ApprovalType:
 			return released
 		default:

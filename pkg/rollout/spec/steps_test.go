@@ -29,7 +29,7 @@ func TestWhichStepsAnApprovalGates(t *testing.T) {
 		"a policy on a stage: that stage":          {rollout.Data{Position: []int{1}, DecisionID: "d"}, 0, "[[1 0] [1 1]]"},
 		"a policy on a step: that step":            {rollout.Data{Position: []int{1, 1}, DecisionID: "d"}, 0, "[[1 1]]"},
 	} {
-		o.Start = &Start{FirstStep: test.first}
+		o.Start = Start{FirstStep: test.first}
 		var got [][]int
 		for _, s := range o.ReleasedBy(test.request) {
 			got = append(got, s.Position)

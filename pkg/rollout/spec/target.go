@@ -187,10 +187,8 @@ func (o *Order) stack(environment, service string) (Stack, error) {
 // omits services that match no stack. The rollout can operate only on these targets.
 func (o *Order) Targets() []Target {
 	var out []Target
-	if o.Start != nil {
-		for _, r := range o.Start.Returns {
-			out = append(out, r.Targets...)
-		}
+	for _, r := range o.Start.Returns {
+		out = append(out, r.Targets...)
 	}
 	for environment, settings := range Members(o.Flow, "environments") {
 		services := slices.Collect(maps.Keys(Members(settings, "services")))
