@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
@@ -19,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -36,7 +38,14 @@ const taken = "inbox"
 // newPlane returns a simulated AWS with an existing queue, so that tests can cause a name conflict.
 func newPlane(t *testing.T) *local.Plane {
 	t.Helper()
-	p, err := local.Open(t.Context(), local.Options{Dir: t.TempDir(), Account: account, Region: region})
+	return newCountingPlane(t, new(atomic.Int64))
+}
+
+// newCountingPlane is like newPlane, and counts the requests to create a resource.
+func newCountingPlane(t *testing.T, creates *atomic.Int64) *local.Plane {
+	t.Helper()
+	count := func(p provider.Provider) provider.Provider { return countedCreates{p, creates} }
+	p, err := local.Open(t.Context(), local.Options{Dir: t.TempDir(), Account: account, Region: region, WrapProvider: count})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,15 +128,15 @@ func files(t *testing.T, p *local.Plane) []string {
 	return out
 }
 
-// creations returns the number of create requests that the simulated AWS has received.
-func creations(p *local.Plane) int {
-	n := 0
-	for name, calls := range p.Sandbox().Calls() {
-		if strings.HasSuffix(name, "CreateResource") || strings.HasSuffix(name, "Sandbox.Create") {
-			n += calls
-		}
-	}
-	return n
+// countedCreates counts the create requests of a provider.
+type countedCreates struct {
+	provider.Provider
+	count *atomic.Int64
+}
+
+func (c countedCreates) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	c.count.Add(1)
+	return c.Provider.Create(ctx, req)
 }
 
 // settings returns CDK context values that change the web stack: the queue gets a custom name and a dead-letter queue, and the function
@@ -193,7 +202,8 @@ func testFirstDeploy(t *testing.T, bad *assembly.Assembly) {
 }
 
 func testContinueAfterFailure(t *testing.T, bad, fixed *assembly.Assembly) {
-	p := newPlane(t)
+	var creates atomic.Int64
+	p := newCountingPlane(t, &creates)
 	if h := deploy(t, p, bad, run.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
@@ -201,13 +211,13 @@ func testContinueAfterFailure(t *testing.T, bad, fixed *assembly.Assembly) {
 	if kept == nil || len(kept.Resources) == 0 {
 		t.Fatal("nothing is kept")
 	}
-	before := creations(p)
+	before := creates.Load()
 	h := deploy(t, p, fixed, run.Options{})
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	is := webState(t, p)
-	if made, missing := creations(p)-before, len(is.Resources)-len(kept.Resources); made != missing {
+	if made, missing := int(creates.Load()-before), len(is.Resources)-len(kept.Resources); made != missing {
 		t.Errorf("%d requests to create, %d resources were missing", made, missing)
 	}
 	for id, r := range kept.Resources {
