@@ -7,24 +7,24 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
 // newCallers adds the managed policy for principals that deploy through this control plane. The stack does not attach it, because the
 // administrator decides who may deploy.
 func newCallers(s settings, storage stores, m machines) {
-	scope := controlplane.CallerScope{
+	scope := descriptor.CallerScope{
 		Plane: *s.prefix, Partition: *awscdk.Aws_PARTITION(), Region: *awscdk.Aws_REGION(), Account: *awscdk.Aws_ACCOUNT_ID(),
 		StateMachine: *m.run.AttrArn(), Table: *storage.table.Ref(), UploadsBucket: *storage.uploads.Ref(), VaultKey: *storage.secretsKey.AttrArn(),
 		UploadsKey: *s.uploadsKey, TableKey: *s.tableKey, RolloutStateMachine: *m.rollout.AttrArn(),
 	}
 	var statements []any
-	for _, st := range controlplane.CallerPolicy(scope).Statement {
+	for _, st := range descriptor.CallerPolicy(scope).Statement {
 		switch st.Sid {
-		case controlplane.UploadsKeyStatement:
+		case descriptor.UploadsKeyStatement:
 			statements = append(statements, when(s.hasUploadsKey, plain(st)))
-		case controlplane.TableKeyStatement:
+		case descriptor.TableKeyStatement:
 			statements = append(statements, when(s.hasTableKey, plain(st)))
 		default:
 			statements = append(statements, plain(st))

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 
 func TestAnInboxUploadInvokesTheTrigger(t *testing.T) {
@@ -92,7 +92,7 @@ func TestTheCallersPolicyIsTheOneThatIsPrinted(t *testing.T) {
 	var statements []any
 	for _, s := range at(raw, "Statement").([]any) {
 		if chosen, ok := at(s, "Fn::If").([]any); ok {
-			if when := map[any]string{"HasUploadsKey": controlplane.UploadsKeyStatement, "HasTableKey": controlplane.TableKeyStatement}[chosen[0]]; when != at(chosen[1], "Sid") {
+			if when := map[any]string{"HasUploadsKey": descriptor.UploadsKeyStatement, "HasTableKey": descriptor.TableKeyStatement}[chosen[0]]; when != at(chosen[1], "Sid") {
 				t.Errorf("%s is there when %v", text(at(chosen[1], "Sid")), chosen[0])
 			}
 			s = chosen[1]
@@ -103,7 +103,7 @@ func TestTheCallersPolicyIsTheOneThatIsPrinted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := controlplane.CallerPolicy(controlplane.CallerScope{
+	want := descriptor.CallerPolicy(descriptor.CallerScope{
 		Plane: "[NamePrefix]", Partition: "[AWS::Partition]", Region: "[AWS::Region]", Account: "[AWS::AccountId]", StateMachine: "[RunMachine.Arn]", Table: "[RunLog]",
 		UploadsBucket: "[Uploads]", VaultKey: "[Vault.Arn]", UploadsKey: "[UploadsKeyArn]", TableKey: "[TableKeyArn]", RolloutStateMachine: "[RolloutMachine.Arn]",
 	})
@@ -153,7 +153,7 @@ func TestTheSampleOfAnInboxEventIsOneThatTheRuleMatches(t *testing.T) {
 	if err := json.Unmarshal(b, &event); err != nil {
 		t.Fatal(err)
 	}
-	if event.Source != "aws.s3" || event.Type != "Object Created" || event.Detail.Bucket.Name == "" || !strings.HasPrefix(event.Detail.Object.Key, controlplane.InboxPrefix) || event.Detail.Object.Version == "" {
+	if event.Source != "aws.s3" || event.Type != "Object Created" || event.Detail.Bucket.Name == "" || !strings.HasPrefix(event.Detail.Object.Key, descriptor.InboxPrefix) || event.Detail.Object.Version == "" {
 		t.Errorf("the sample is %+v", event)
 	}
 }

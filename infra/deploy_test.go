@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -116,7 +117,7 @@ func TestItDeploysRedeploysWithoutChangesAndIsDestroyedInTheSandbox(t *testing.T
 		t.Errorf("the change of parameters has done %+v", changed)
 	}
 
-	i.run(run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true, RemoveProtection: true}})
+	i.run(run.Submission{Command: runlog.CommandDestroy, Options: request.Options{DeleteRetained: true, RemoveProtection: true}})
 	for _, left := range i.live(sandbox.Filter{}) {
 		t.Errorf("destroy has left %s %s", left.Type, left.Identifier)
 	}
@@ -136,7 +137,7 @@ func TestTwoControlPlanesShareNoName(t *testing.T) {
 			t.Errorf("%s: %d of %d resources were made", name, c.Created, resources)
 		}
 	}
-	as("other").run(run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true, RemoveProtection: true}})
+	as("other").run(run.Submission{Command: runlog.CommandDestroy, Options: request.Options{DeleteRetained: true, RemoveProtection: true}})
 	if left := as("slipway").live(sandbox.Filter{}); len(left) != resources {
 		t.Errorf("%d resources are left of the first one's %d", len(left), resources)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
@@ -147,7 +148,7 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 			controlplane.TableNameVariable:          storage.table.Ref(),
 			controlplane.RunStateMachineVariable:    s.runMachineARN(),
 			controlplane.JournalDaysVariable:        s.journalDays,
-			controlplane.StateFormatVariable:        s.stateFormat,
+			state.FormatVariable:                    s.stateFormat,
 			controlplane.AssetStorageVariable:       s.assetStorage,
 			controlplane.AccountConcurrencyVariable: s.accountConcurrency,
 			controlplane.ConcurrencyLimitVariable:   s.limit,

@@ -7,7 +7,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsstepfunctions"
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 )
 
 // newUndelivered adds the dead-letter queue for the EventBridge rules and the functions that they invoke.
@@ -125,7 +125,7 @@ func newInboxRule(s settings, storage stores, trigger function, queue *string) a
 			"detail-type": []any{"Object Created"},
 			"detail": map[string]any{
 				"bucket": map[string]any{"name": []any{storage.uploads.Ref()}},
-				"object": map[string]any{"key": []any{map[string]any{"prefix": controlplane.InboxPrefix}}},
+				"object": map[string]any{"key": []any{map[string]any{"prefix": descriptor.InboxPrefix}}},
 			},
 		},
 		Targets: []any{&awsevents.CfnRule_TargetProperty{

@@ -21,9 +21,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 const (
@@ -231,15 +231,15 @@ func (o *organization) installPlane(transport http.RoundTripper) {
 		o.Fatal(err)
 	}
 	o.Cleanup(func() { _ = plane.Close() })
-	descriptor, _ := json.Marshal(controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Protocol: descriptor.Protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+	described, _ := json.Marshal(descriptor.Descriptor{
+		Version: descriptor.Version, Protocol: descriptor.Protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 		StateMachine: fakeplane.RunMachine, Table: fakeplane.Table, StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region,
 		UploadsBucket: fakeplane.UploadsBucket, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
 	})
 	o.cloud.With(func(c *fakeaws.Contents) {
-		name := controlplane.DescriptorParameter(controlplane.DefaultName)
-		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(descriptor)}
-		c.Buckets[fakeplane.StateBucket][admission.PolicyKey] = fakeaws.NewObject([]byte(`{"version": 1, "rules": [
+		name := descriptor.Parameter(descriptor.DefaultName)
+		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(described)}
+		c.Buckets[fakeplane.StateBucket][layout.PolicyKey] = fakeaws.NewObject([]byte(`{"version": 1, "rules": [
 			{"principals": ["*"], "stacks": ["*"]},
 			{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "destroy", "drift", "refactor", "state-rm"],
 			 "accounts": ["` + staging + `"], "roles": [{"arn": "` + stagingRole + `"}]}]}`))

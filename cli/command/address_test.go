@@ -12,7 +12,7 @@ import (
 
 // asControlPlane makes a --local Plane look like a control plane (the service that runs deploys for a team). As with a real control plane,
 // the CLI can't read stack state directly.
-type asControlPlane struct{ Plane }
+type asControlPlane struct{ plane.Plane }
 
 func (p asControlPlane) States() *state.Store { return &state.Store{Objects: unreachableStore{}} }
 
@@ -26,7 +26,7 @@ func TestAddressesWorkThroughAControlPlane(t *testing.T) {
 	k := newDeployedProject(t, `{"Resources": {"Jobs5": {"Type": "AWS::SQS::Queue", "Metadata": {"aws:cdk:path": "Dev/App/Jobs/Resource"}}},
 		"Outputs": {"Size": {"Value": "large"}}}`)
 	k.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "App", DisplayName: "Dev/App"}))
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		p, err := openPlane(ctx, g)
 		return asControlPlane{p}, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -76,7 +77,7 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
 }
 
 // homeOf returns the default account and region in which a command with these flags looks for a stack.
-func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home locate.Home, err error) {
+func homeOf(ctx context.Context, plane plane.Plane, g *globalFlags) (home locate.Home, err error) {
 	home.Account, home.Region, err = plane.Identity(ctx)
 	home.Account = cmp.Or(g.Account, home.Account)
 	if plane.Capabilities().Reports != nil {

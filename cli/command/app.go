@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -27,7 +28,7 @@ func newApp(inv *invocation, templateStack string) *cdkapp.App {
 		Streams: inv.streams, Clock: inv.clock, Verbose: g.Verbose, JSON: inv.json, AtPrompt: inv.atPrompt,
 		Account: g.Account, Region: g.Region, TemplateStack: templateStack, Lease: g.assembly, Took: inv.waited.addSynthesis,
 		Validated: inv.waited.addValidation, SaltsPreviews: !g.Local && !g.Direct,
-		Configure: func(opts *synth.Options, plane Plane) {
+		Configure: func(opts *synth.Options, plane plane.Plane) {
 			g.cdk.applyTo(opts, inv.getenv)
 			setLookups(inv.streams, opts, plane, *g)
 		},

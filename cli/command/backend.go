@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 )
 
@@ -14,14 +15,14 @@ import (
 type backend struct {
 	*invocation
 	// plane is nil only after connectIfChosen or connectForApp.
-	plane Plane
+	plane plane.Plane
 	// selector chooses among the app's stacks. It has the command's scope, and the default account and region of stacks.
 	selector *locate.Selector
 	// addresses finds the stacks and resources that the command line names.
 	addresses *locate.Addresses
 }
 
-func newBackend(inv *invocation, plane Plane) *backend {
+func newBackend(inv *invocation, plane plane.Plane) *backend {
 	b := &backend{invocation: inv, plane: plane}
 	b.selector = &locate.Selector{Streams: inv.streams, Plane: plane, Scope: scopeOf(inv.cmd, inv.global)}
 	b.addresses = &locate.Addresses{Selector: b.selector, App: inv.app, AppFlags: inv.addressFlags, Pull: b.pull, Purpose: purposeOf(inv.cmd)}

@@ -23,8 +23,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -195,8 +197,8 @@ type installation struct {
 	standby         *descriptor.Standby  // the control plane given by --standby
 	// checkRolePolicies checks the execution role's policies for missing permissions. It is nil in the sandbox. The caller stores the
 	// results in the role field below.
-	checkRolePolicies func(ctx context.Context) []doctor.Check
-	role              []doctor.Check
+	checkRolePolicies func(ctx context.Context) []finding.Check
+	role              []finding.Check
 }
 
 // newInstallation reads the control plane's name and parameters from the command line.
@@ -329,7 +331,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 			if err := in.findStandby(ctx, cfg); err != nil {
 				return err
 			}
-			in.checkRolePolicies = func(ctx context.Context) []doctor.Check {
+			in.checkRolePolicies = func(ctx context.Context) []finding.Check {
 				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
 			}
 			in.warnOfMissingPermissions(ctx)
@@ -480,10 +482,10 @@ func (in *installation) warnOfMissingPermissions(ctx context.Context) {
 }
 
 // roleWarnings returns a warning for each execution role check that did not pass.
-func roleWarnings(checks []doctor.Check) diag.Diagnostics {
+func roleWarnings(checks []finding.Check) diag.Diagnostics {
 	var warnings diag.Diagnostics
 	for _, c := range checks {
-		if c.Verdict != doctor.OK {
+		if c.Verdict != finding.OK {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: "permission_missing", Summary: "the execution role may lack permissions", Detail: c.Detail,
 				Next: c.Next,
@@ -521,7 +523,7 @@ func (in *installation) hasRoleStack(ctx context.Context, states *state.Store) (
 }
 
 // roleStack returns the execution role's stack. With --destroy, it returns nil if that stack is not deployed.
-func (in *installation) roleStack(ctx context.Context, plane Plane) (*assembly.Stack, error) {
+func (in *installation) roleStack(ctx context.Context, plane plane.Plane) (*assembly.Stack, error) {
 	recorded, err := in.hasRoleStack(ctx, plane.States())
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -23,7 +24,7 @@ import (
 
 // warnOfUnfinishedWork names the open runs and rollouts and the previews of the control plane that is about to be removed. An error is
 // only a warning, because a broken control plane must be removable too.
-func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane Plane, name string) {
+func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane plane.Plane, name string) {
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
 	if errors.Is(err, descriptor.ErrNoPlane) {
 		return

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 	"github.com/slipway-cdk/slipway/pkg/setup/planepack/packtest"
@@ -38,7 +39,7 @@ func TestBootstrapAdvisesTheMemoryThatANewAccountAllowsAndKeepsIt(t *testing.T) 
 	if err := planepack.WriteAssembly(assembly, archives, "1.0.0"); err != nil {
 		t.Fatal(err)
 	}
-	admin := inProcess{T: t, mode: []string{"--local", "--local-dir", t.TempDir()}, open: func(ctx context.Context, g globalFlags) (Plane, error) {
+	admin := inProcess{T: t, mode: []string{"--local", "--local-dir", t.TempDir()}, open: func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		return local.Open(ctx, local.Options{Dir: g.LocalDir, WrapProvider: func(p provider.Provider) provider.Provider { return newAccountsLambda{p} }})
 	}}
 	bootstrap := func(flags string) (string, int) {

@@ -12,15 +12,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // checkStoredPolicies stops an upgrade if the new release can't use the stored admission policy or one of its plan policies. After such an
 // upgrade, the control plane would reject every deploy. A pattern that can match nothing only gets a warning.
 func (in *installation) checkStoredPolicies(ctx context.Context, objects objectstore.Store) error {
-	where := "s3://" + in.bucket.Name + "/" + admission.PolicyKey
-	stored, err := objects.Get(ctx, admission.PolicyKey)
+	where := "s3://" + in.bucket.Name + "/" + layout.PolicyKey
+	stored, err := objects.Get(ctx, layout.PolicyKey)
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 		return nil
@@ -49,7 +51,7 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 
 // writeAdmissionPolicy writes the admission policy (the file that says who may deploy which stacks), so that deploys use the execution
 // role. If the stored policy has the user's own rules, it is left unchanged.
-func (in *installation) writeAdmissionPolicy(ctx context.Context, plane Plane) error {
+func (in *installation) writeAdmissionPolicy(ctx context.Context, plane plane.Plane) error {
 	rec, _, err := plane.States().Load(ctx, bootstrap.RoleStackName(in.name), in.region)
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -133,7 +134,7 @@ func keptWaitsNotice(kept []waits.Wait, who, unlock string) string {
 // recoverIfNoRun closes the interrupted runs that have changed no stack, if err says that the stack has no run. A deployment starts a run for
 // each stack. If the process died before it started this stack's run, the parent would otherwise stay unfinished. recoverIfNoRun returns
 // err, unless the recovery fails.
-func recoverIfNoRun(ctx context.Context, plane Plane, err error) error {
+func recoverIfNoRun(ctx context.Context, plane plane.Plane, err error) error {
 	recoverDead := plane.Capabilities().Recover
 	if recoverDead == nil || !errors.Is(err, locate.ErrNoRun) {
 		return err

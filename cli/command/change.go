@@ -190,7 +190,7 @@ func (c *change) execute(ctx context.Context) error {
 	if p.views != nil && c.printsPlan {
 		c.streams.Plan(c.streams.Out, p.views, views.Summary)
 	}
-	if c.command == runlog.CommandDestroy && !views.CountPlan(p.views).Any() {
+	if c.command == runlog.CommandDestroy && !plancheck.Count(p.views).Any() {
 		warnDeployedElsewhere(ctx, c.backend, c.stacks)
 	}
 	if c.ignoresDeleteRetained {

@@ -2,12 +2,12 @@ package command
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 // chooseRoutes sets which resource types are provisioned through Cloud Control, and which through CloudFormation.
-func chooseRoutes(o *run.Options) error {
+func chooseRoutes(o *request.Options) error {
 	if err := chooseTypes(&o.CloudControl, "--cloud-control", "cloudControl", synth.CloudControl); err != nil {
 		return err
 	}

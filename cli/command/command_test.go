@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -32,7 +33,7 @@ func (s *session) run(ctx context.Context, typed string, args ...string) int {
 		},
 		getenv:     func(string) string { return "" },
 		clock:      &clocktest.Fake{AutoAdvance: true},
-		open:       func(context.Context, globalFlags) (Plane, error) { return s.plane, nil },
+		open:       func(context.Context, globalFlags) (plane.Plane, error) { return s.plane, nil },
 		interrupts: s.interrupts,
 	}
 	return execute(ctx, env, append(args, "--local"))
@@ -208,13 +209,13 @@ func TestCtrlCAtThePromptDeploysNothing(t *testing.T) {
 
 func TestTheLiveViewIsGoneBeforeTheResultIsPrinted(t *testing.T) {
 	var screen bytes.Buffer
-	plane := onePlan(create)
-	plane.Runs[0].Status = runlog.StatusOpen
-	plane.Events = []runlog.Event{{ID: "00001.Table.RESOURCE_STARTED.001", Type: runlog.OpStarted, Time: time.Unix(0, 0), RunID: "d1", Root: "d1", LogicalID: "Table", Action: "create"}}
+	p := onePlan(create)
+	p.Runs[0].Status = runlog.StatusOpen
+	p.Events = []runlog.Event{{ID: "00001.Table.RESOURCE_STARTED.001", Type: runlog.OpStarted, Time: time.Unix(0, 0), RunID: "d1", Root: "d1", LogicalID: "Table", Action: "create"}}
 	polls := 0
-	plane.onEvents = func() {
+	p.onEvents = func() {
 		if polls++; polls == 3 {
-			plane.Runs[0].Status = runlog.StatusClosed
+			p.Runs[0].Status = runlog.StatusClosed
 		}
 	}
 	terminal := views.Stream{Writer: &screen, Terminal: true, Size: func() (int, int) { return 60, 10 }}
@@ -222,7 +223,7 @@ func TestTheLiveViewIsGoneBeforeTheResultIsPrinted(t *testing.T) {
 		streams: &views.Streams{Out: terminal, Err: terminal, In: strings.NewReader(""), Live: true},
 		getenv:  func(string) string { return "" },
 		clock:   &clocktest.Fake{AutoAdvance: true},
-		open:    func(context.Context, globalFlags) (Plane, error) { return plane, nil },
+		open:    func(context.Context, globalFlags) (plane.Plane, error) { return p, nil },
 	}
 	if code := execute(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != exitDone {
 		t.Fatalf("exit code %d:\n%s", code, screen.String())
@@ -244,14 +245,14 @@ func (p lostPlane) Wait(ctx context.Context, runID string) (runlog.Header, error
 }
 
 func TestFollowingStopsWhenARunsProcessHasDied(t *testing.T) {
-	plane := onePlan(create)
-	plane.Runs[0].Status = runlog.StatusOpen
-	s := &session{plane: plane}
+	p := onePlan(create)
+	p.Runs[0].Status = runlog.StatusOpen
+	s := &session{plane: p}
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &s.out}, Err: views.Stream{Writer: &s.errs}},
 		getenv:  func(string) string { return "" },
 		clock:   clock.Real{},
-		open:    func(context.Context, globalFlags) (Plane, error) { return lostPlane{plane}, nil },
+		open:    func(context.Context, globalFlags) (plane.Plane, error) { return lostPlane{p}, nil },
 	}
 	if code := execute(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != exitFailed {
 		t.Errorf("exit code %d, want %d", code, exitFailed)

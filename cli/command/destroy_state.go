@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -164,7 +165,7 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 
 // orderByState sorts the stacks of one account and region in dependency order. Each stack's state lists the exports and outputs that the
 // stack reads, and these determine its dependencies.
-func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (ordered []*assembly.Stack, err error) {
+func orderByState(ctx context.Context, plane plane.Plane, stacks []*assembly.Stack) (ordered []*assembly.Stack, err error) {
 	if len(stacks) == 1 {
 		return stacks, nil
 	}

@@ -168,7 +168,7 @@ func showRefused(ctx context.Context, b *backend, runID string, f *diffFlags) {
 	if runID == "" || f.JSON {
 		return
 	}
-	if plans, err := b.plane.PlanViews(ctx, runID); err == nil && views.CountPlan(plans).Any() {
+	if plans, err := b.plane.PlanViews(ctx, runID); err == nil && plancheck.Count(plans).Any() {
 		showDiff(b.streams, plans, f)
 		b.streams.Notice("A deploy would be refused, and these changes may be incomplete.")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 )
 
 // doctorFlags are the flags of doctor.
@@ -112,23 +113,23 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 
 // withoutAbsentControlPlane leaves out the warning that no control plane was found, because --direct needs none. The warnings about an
 // existing control plane follow a passed check of the same name, and stay.
-func withoutAbsentControlPlane(checks []doctor.Check) []doctor.Check {
-	i := slices.IndexFunc(checks, func(c doctor.Check) bool { return c.Name == "control plane" })
-	if i < 0 || checks[i].Verdict != doctor.Warning {
+func withoutAbsentControlPlane(checks []finding.Check) []finding.Check {
+	i := slices.IndexFunc(checks, func(c finding.Check) bool { return c.Name == "control plane" })
+	if i < 0 || checks[i].Verdict != finding.Warning {
 		return checks
 	}
 	return slices.Delete(checks, i, i+1)
 }
 
 // printChecks prints the results of checks, and returns an error if any check failed.
-func printChecks(streams *views.Streams, checks []doctor.Check, asJSON bool) (err error) {
+func printChecks(streams *views.Streams, checks []finding.Check, asJSON bool) (err error) {
 	if asJSON {
 		err = views.WriteJSON(streams.Out, views.NewDoctorDocument(checks))
 	} else {
 		streams.Checks(checks)
 	}
 	for _, c := range checks {
-		if err == nil && c.Verdict == doctor.Failed {
+		if err == nil && c.Verdict == finding.Failed {
 			err = exitError{exitFailed}
 		}
 	}

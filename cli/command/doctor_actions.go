@@ -12,10 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/selftest"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
-	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -40,7 +41,7 @@ func runDoctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doc
 	return verdict
 }
 
-func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctorActions) ([]doctor.Check, error) {
+func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctorActions) ([]finding.Check, error) {
 	if f.SelfTest && inv.global.Direct {
 		return directSelfTest(ctx, inv, f)
 	}
@@ -75,7 +76,7 @@ func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctor
 	return checks, errors.Join(err, plane.Close())
 }
 
-func directSelfTest(ctx context.Context, inv *invocation, f doctorActions) (_ []doctor.Check, err error) {
+func directSelfTest(ctx context.Context, inv *invocation, f doctorActions) (_ []finding.Check, err error) {
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return nil, err
@@ -93,7 +94,7 @@ func directSelfTest(ctx context.Context, inv *invocation, f doctorActions) (_ []
 		". It has SQS queues, an empty bucket, a role without permissions, a function and a custom resource:"))
 }
 
-func newSelfTest(inv *invocation, plane Plane, account, region string) selftest.Test {
+func newSelfTest(inv *invocation, plane plane.Plane, account, region string) selftest.Test {
 	return selftest.Test{
 		Plane: plane, Account: account, Region: region, Caller: caller(inv.getenv), Clock: inv.clock,
 		Progress: func(step string) { inv.streams.Notice("Self-test: %s", step) },

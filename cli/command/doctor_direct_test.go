@@ -6,17 +6,17 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 )
 
 func TestDirectNeedsNoControlPlane(t *testing.T) {
-	bucket := doctor.Check{Name: "state bucket", Verdict: doctor.Warning}
-	found := doctor.Check{Name: "control plane", Verdict: doctor.OK}
-	warning := doctor.Check{Name: "control plane", Verdict: doctor.Warning}
-	if got := withoutAbsentControlPlane([]doctor.Check{bucket, warning}); !slices.Equal(got, []doctor.Check{bucket}) {
+	bucket := finding.Check{Name: "state bucket", Verdict: finding.Warning}
+	found := finding.Check{Name: "control plane", Verdict: finding.OK}
+	warning := finding.Check{Name: "control plane", Verdict: finding.Warning}
+	if got := withoutAbsentControlPlane([]finding.Check{bucket, warning}); !slices.Equal(got, []finding.Check{bucket}) {
 		t.Errorf("without a control plane, the checks are %v", got)
 	}
-	if got := withoutAbsentControlPlane([]doctor.Check{found, warning}); !slices.Equal(got, []doctor.Check{found, warning}) {
+	if got := withoutAbsentControlPlane([]finding.Check{found, warning}); !slices.Equal(got, []finding.Check{found, warning}) {
 		t.Errorf("with an outdated control plane, the checks are %v", got)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -193,7 +193,7 @@ func stacksOfPreview(ctx context.Context, b *backend, name string) ([]*assembly.
 // checkDrift checks, accepts or reverts the drift of stacks. mayBeAbsent is true if some were selected without knowing that they are deployed.
 func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBeAbsent bool, f driftFlags) error {
 	in := &tasks.DriftInput{SkipAbsent: f.All || mayBeAbsent}
-	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.given.LockTimeout.Seconds())}}
+	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: request.Options{WaitForLock: int(f.given.LockTimeout.Seconds())}}
 	noteUnchecked := func(r tasks.DriftReport) {
 		if names := uncheckedStacks(stacks, r); mayBeAbsent && len(names) > 0 {
 			b.streams.Notice("Leaving out the stacks that are not deployed or can't be read: %s.", locate.Abridged(names))

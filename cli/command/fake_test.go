@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -56,11 +57,11 @@ type fakePlane struct {
 }
 
 type submission struct {
-	Command runlog.Command `json:"command"`
-	Of      runlog.Command `json:"of,omitempty"`
-	Options run.Options    `json:"options"`
-	PlanRun string         `json:"planRun,omitempty"`
-	Stacks  []string       `json:"stacks"`
+	Command runlog.Command  `json:"command"`
+	Of      runlog.Command  `json:"of,omitempty"`
+	Options request.Options `json:"options"`
+	PlanRun string          `json:"planRun,omitempty"`
+	Stacks  []string        `json:"stacks"`
 	// Parameters holds the names of the template parameters, without their values.
 	Parameters map[string][]string `json:"parameters,omitempty"`
 }
@@ -275,6 +276,6 @@ func (o fakeObjects) List(_ context.Context, prefix string) ([]objectstore.Info,
 }
 
 var (
-	_ Plane             = (*fakePlane)(nil)
+	_ plane.Plane       = (*fakePlane)(nil)
 	_ objectstore.Store = fakeObjects{}
 )

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
@@ -258,7 +259,7 @@ func onlyErrors(list diag.Diagnostics) diag.Diagnostics {
 
 // watch follows a run's events, and concurrently calls plane.Wait. The call to Wait is needed to detect that the run's process has died,
 // because the run log does not show that.
-func watch(ctx context.Context, plane Plane, follower *views.Follower, runID string) (runlog.Header, error) {
+func watch(ctx context.Context, plane plane.Plane, follower *views.Follower, runID string) (runlog.Header, error) {
 	watching, stop := context.WithCancelCause(ctx)
 	ended := make(chan struct{})
 	closed := make(chan runlog.Header, 1)
@@ -285,7 +286,7 @@ func watch(ctx context.Context, plane Plane, follower *views.Follower, runID str
 
 // completeOutcomes reads the result of each stack's run, in stack order. The known map holds the results that the caller has already read,
 // by run ID.
-func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
+func completeOutcomes(ctx context.Context, plane plane.Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(id string) bool { return id == root.RunID && root.Kind != runlog.KindStack })
 	list, err := readOutcomes(ctx, plane, stacks, runs, known)
 	if err != nil {
@@ -328,7 +329,7 @@ const outcomeConcurrency = 64
 
 // readOutcomes reads the outcome of each given run that belongs to a stack, in the given order. The known map has the outcomes that were
 // already read, by run ID.
-func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
+func readOutcomes(ctx context.Context, plane plane.Plane, stacks []*assembly.Stack, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	list := make([]views.Outcome, len(runs))
 	var reads errgroup.Group
 	reads.SetLimit(outcomeConcurrency)
@@ -350,7 +351,7 @@ func readOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, ru
 
 // readOutcome reads a run's header, and also the stack outputs if the run deployed a stack. If the command uses a control plane, the
 // outputs need a separate request. To save time, both requests are sent at once, before it is known whether the run has outputs.
-func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, runID string) (views.Outcome, error) {
+func readOutcome(ctx context.Context, plane plane.Plane, stacks []*assembly.Stack, runID string) (views.Outcome, error) {
 	var reported map[string]any
 	var report errgroup.Group
 	reports := plane.Capabilities().Reports
@@ -377,7 +378,7 @@ func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, run
 }
 
 // outputsOf returns the outputs of a stack after its run.
-func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byte) (map[string]any, error) {
+func outputsOf(ctx context.Context, plane plane.Plane, h runlog.Header, template []byte) (map[string]any, error) {
 	if reports := plane.Capabilities().Reports; reports != nil {
 		return reports.Outputs(ctx, h.RunID)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -15,7 +16,7 @@ import (
 // the control plane. It wraps the source of the events to learn the run ID of each stack. It wraps the Plane to learn when the deployment
 // has ended.
 type earlyOutcomes struct {
-	Plane
+	plane.Plane
 	views.RunSource
 	stacks []*assembly.Stack
 
@@ -29,7 +30,7 @@ type earlyOutcomes struct {
 // newEarlyOutcomes returns an earlyOutcomes, which prefetches each stack's result. If the command uses a control plane, the earlyOutcomes
 // also becomes follower's source of events. With --local and --direct there is nothing to prefetch, because the results are already in
 // memory.
-func newEarlyOutcomes(plane Plane, stacks []*assembly.Stack, follower *views.Follower) *earlyOutcomes {
+func newEarlyOutcomes(plane plane.Plane, stacks []*assembly.Stack, follower *views.Follower) *earlyOutcomes {
 	e := &earlyOutcomes{Plane: plane, RunSource: follower.Log, stacks: stacks, runs: map[string]bool{}}
 	if plane.Capabilities().Reports != nil {
 		follower.Log = e

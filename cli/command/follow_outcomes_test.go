@@ -13,7 +13,7 @@ import (
 
 // endedPlane is a control plane whose runs have ended. The first read of outputs returns firstErr.
 type endedPlane struct {
-	Plane
+	plane.Plane
 	plane.Reports
 	log      memory.RunLog
 	firstErr error

@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 func newForceUnlock(inv *invocation) *cobra.Command {
@@ -140,7 +140,7 @@ func leftBehindByOperation(w waits.Wait) string {
 	switch action := plan.Action(w.Action); {
 	case w.Leaves != "":
 		return w.Name() + " may leave " + w.Leaves
-	case template.IsCustomResource(w.Type):
+	case resourcetype.IsCustom(w.Type):
 		return w.Name() + " may still be running in its handler"
 	case w.PhysicalID == "" && (action == plan.ActionCreate || action == plan.ActionReplace):
 		return w.Name() + " may leave a resource that the state does not list"

@@ -21,8 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -230,15 +229,15 @@ func TestAControlPlaneRegistersItsBucketAndRefusesAnAssetThatIsARegistration(t *
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = plane.Close() })
-	descriptor, _ := json.Marshal(controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Protocol: descriptor.Protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+	described, _ := json.Marshal(descriptor.Descriptor{
+		Version: descriptor.Version, Protocol: descriptor.Protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 		StateMachine: fakeplane.RunMachine, Table: fakeplane.Table, StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region,
 		UploadsBucket: fakeplane.UploadsBucket,
 	})
 	s.cloud.With(func(c *fakeaws.Contents) {
-		name := controlplane.DescriptorParameter(controlplane.DefaultName)
-		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(descriptor)}
-		c.Buckets[fakeplane.StateBucket][admission.PolicyKey] = fakeaws.NewObject([]byte(`{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"]}]}`))
+		name := descriptor.Parameter(descriptor.DefaultName)
+		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(described)}
+		c.Buckets[fakeplane.StateBucket][layout.PolicyKey] = fakeaws.NewObject([]byte(`{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"]}]}`))
 	})
 	s.run(exitDone, "deploy --yes")
 	s.synth(s.storage.Bucket, registrations+fakeaws.Account+"/forged")

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -51,13 +52,13 @@ func (w *groupWorld) openSandbox(o local.Options) {
 	if asCaller {
 		o.Account = teamsControlAccount
 	}
-	plane, err := local.Open(w.Context(), o)
+	p, err := local.Open(w.Context(), o)
 	if err != nil {
 		w.Fatal(err)
 	}
-	w.Cleanup(func() { _ = plane.Close() })
-	w.plane = plane
-	w.open = func(context.Context, globalFlags) (Plane, error) { return keptOpen{plane}, nil }
+	w.Cleanup(func() { _ = p.Close() })
+	w.plane = p
+	w.open = func(context.Context, globalFlags) (plane.Plane, error) { return keptOpen{p}, nil }
 	if asCaller {
 		w.becomeCaller()
 	}

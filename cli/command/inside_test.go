@@ -11,13 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 )
 
 // inProcess is a test fixture that runs commands in this process. It has its own sandbox and an assembly with one stack, App.
 type inProcess struct {
 	*testing.T
 	dir, app string
-	open     func(context.Context, globalFlags) (Plane, error)
+	open     func(context.Context, globalFlags) (plane.Plane, error)
 	// mode has the flags that every command gets. If it is nil, they choose a sandbox in dir.
 	mode []string
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -105,7 +106,7 @@ func (b *backend) cancelOnInterrupt(ctx context.Context, runID string, done <-ch
 
 // watchOrCancel follows a run's events until the run ends. The first Ctrl-C cancels the run, but watchOrCancel keeps following it and then
 // returns with interrupted set to true. After a second Ctrl-C, it returns errInterrupted at once.
-func (pr *progress) watchOrCancel(ctx context.Context, plane Plane, runID string) (root runlog.Header, interrupted bool, err error) {
+func (pr *progress) watchOrCancel(ctx context.Context, plane plane.Plane, runID string) (root runlog.Header, interrupted bool, err error) {
 	watching, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)
 	notices := make(chan string, 8)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -33,7 +34,7 @@ func (h hookedProvider) Update(ctx context.Context, req provider.Request) (provi
 
 // hooked returns the project with a sandbox that calls before.
 func (k deployedProject) hooked(before func(call string, req provider.Request) error) deployedProject {
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		wrap := func(p provider.Provider) provider.Provider { return hookedProvider{p, before} }
 		p, err := local.Open(ctx, local.Options{Dir: g.LocalDir, WrapProvider: wrap})
 		if err != nil {

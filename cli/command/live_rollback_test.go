@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -27,7 +28,7 @@ func (w withholding) Read(ctx context.Context, req provider.Request) (provider.S
 }
 
 func (k deployedProject) withholding(property string, says bool) deployedProject {
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		wrap := func(p provider.Provider) provider.Provider { return withholding{p, property, says} }
 		p, err := local.Open(ctx, local.Options{Dir: g.LocalDir, WrapProvider: wrap})
 		if err != nil {

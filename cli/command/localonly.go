@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 )
 
@@ -25,10 +26,10 @@ func localOnly() error {
 	return refusal("unsupported_in_mode", "this build supports only --local", "`make build` builds the full program.")
 }
 
-func openDirect(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }
-func openRemote(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }
+func openDirect(context.Context, globalFlags) (plane.Plane, error) { return nil, localOnly() }
+func openRemote(context.Context, globalFlags) (plane.Plane, error) { return nil, localOnly() }
 
-func setLookups(_ *views.Streams, opts *synth.Options, _ Plane, _ globalFlags) {
+func setLookups(_ *views.Streams, opts *synth.Options, _ plane.Plane, _ globalFlags) {
 	opts.Lookup = lookup.Local()
 }
 

@@ -106,7 +106,7 @@ func TestACallerOfAControlPlaneReadsLogsWithItsOwnCredentials(t *testing.T) {
 		code = execute(ctx, &environment{
 			streams: &views.Streams{Out: views.Stream{Writer: stdout}, Err: views.Stream{Writer: &stderr}},
 			getenv:  func(string) string { return "" }, clock: clock.Real{},
-			open: func(ctx context.Context, g globalFlags) (Plane, error) {
+			open: func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 				g.Local = true
 				g.LocalDir = filepath.Join(k.dir, "local")
 				p, err := openPlane(ctx, g)

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -64,7 +65,7 @@ type environment struct {
 	streams *views.Streams
 	getenv  func(string) string
 	clock   clock.Clock
-	open    func(context.Context, globalFlags) (Plane, error)
+	open    func(context.Context, globalFlags) (plane.Plane, error)
 	// evidence returns a function that fetches the AWS logs that explain a failure. It may be nil.
 	evidence func(globalFlags, diagnosis.Pause) diagnosis.Fetcher
 	// waited measures how long the user has waited, which the command prints at the end. If it is nil, the command prints the duration of

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
@@ -99,9 +100,9 @@ func actingForCheck(ctx context.Context, in request.Stack) context.Context {
 
 // roleOfCheck returns the role under which the stacks of a pattern are checked, or nil for the user's own credentials or profile.
 // Many users of the CDK may only assume the roles of cdk bootstrap, whose lookup role has ReadOnlyAccess.
-func roleOfCheck(ctx context.Context, streams *views.Streams, clients *accounts.Accounts, in request.Stack, pattern string) (*run.Role, error) {
+func roleOfCheck(ctx context.Context, streams *views.Streams, clients *accounts.Accounts, in request.Stack, pattern string) (*acting.Role, error) {
 	if role := clients.Roles[in.Account]; role != "" {
-		return &run.Role{ARN: role}, nil
+		return &acting.Role{ARN: role}, nil
 	}
 
 	var probe cloudformation.DescribeStacksInput
@@ -122,7 +123,7 @@ func roleOfCheck(ctx context.Context, streams *views.Streams, clients *accounts.
 	assume := &sts.AssumeRoleInput{RoleArn: &role, RoleSessionName: new("slipway-check")}
 	if _, err := sts.NewFromConfig(clients.Base).AssumeRole(ctx, assume); err == nil {
 		streams.Notice("Using the CDK's lookup role %s, because your own credentials can't read the stacks.", role)
-		return &run.Role{ARN: role}, nil
+		return &acting.Role{ARN: role}, nil
 	}
 
 	d := diag.Diagnostic{

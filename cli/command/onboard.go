@@ -18,13 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // onboardFlags are the flags of onboard.
@@ -305,7 +305,7 @@ func printOnboarded(streams *views.Streams, doc views.OnboardDocument, role *onb
 	}
 	streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
 		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. With that account's credentials, "+
-		"`slipway policy show` prints the file and `slipway policy put FILE` replaces it.", admission.PolicyKey, role.PlaneAccount)
+		"`slipway policy show` prints the file and `slipway policy put FILE` replaces it.", layout.PolicyKey, role.PlaneAccount)
 	return views.WriteJSON(streams.Out, doc.Rule)
 }
 

@@ -18,14 +18,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
-// Plane executes a command's runs in one of the modes: --local, --direct or a control plane.
-type Plane = plane.Plane
-
 // imageBuilder is the environment variable that selects the command for building container images, as in the CDK CLI.
 const imageBuilder = "CDK_DOCKER"
 
 // openPlane opens the Plane for the mode that the flags select.
-func openPlane(ctx context.Context, g globalFlags) (p Plane, err error) {
+func openPlane(ctx context.Context, g globalFlags) (p plane.Plane, err error) {
 	switch {
 	case g.Local:
 		p, err = local.Open(ctx, local.Options{

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -71,7 +72,7 @@ func (n newcomer) environment(t *testing.T, typed string) (env *environment, out
 	env.streams.InTerminal = !n.noTerminal
 	env.streams.Err.Terminal = !n.noTerminal
 	env.streams.Err.Size = func() (int, int) { return 500, 50 }
-	env.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	env.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		switch {
 		case g.Local:
 			return nil, errors.New(connected + "--local in " + g.Region)

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 )
 
@@ -27,7 +28,7 @@ import (
 const defaultPlane = descriptor.DefaultName
 
 // openRemote connects to the control plane selected by the flags, in the account and region of the user's AWS configuration.
-func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
+func openRemote(ctx context.Context, g globalFlags) (plane.Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return nil, err

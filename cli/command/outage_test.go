@@ -142,6 +142,6 @@ func TestTheExamplePipelinesSessionOutlastsTheWaitForAService(t *testing.T) {
 	printed{t, string(pipelineExample(t, "direct/github.yml"))}.has("role-duration-seconds" + fourHours)
 }
 
-type planeWithoutCapabilities struct{ Plane }
+type planeWithoutCapabilities struct{ plane.Plane }
 
 func (planeWithoutCapabilities) Capabilities() (none plane.Capabilities) { return none }

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 )
@@ -138,7 +139,7 @@ func (s *stagesSession) execute(version, command string) (shown string, code int
 	env := &environment{
 		streams: &views.Streams{Out: stream, Err: stream, In: strings.NewReader(""), Live: s.terminal},
 		getenv:  func(string) string { return "" }, clock: clock.Real{},
-		open: func(context.Context, globalFlags) (Plane, error) { return keptOpen{s.plane}, nil },
+		open: func(context.Context, globalFlags) (plane.Plane, error) { return keptOpen{s.plane}, nil },
 	}
 	args := append(strings.Fields(command), "--local")
 	if command != "diagnose" {

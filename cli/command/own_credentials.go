@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
@@ -118,7 +119,7 @@ func ownLogs(ctx context.Context, g globalFlags, clk clock.Clock) (logReaders, e
 // logsOf returns the readers of log groups that use some clients. session only names the sessions of assumed roles.
 func logsOf(clients *accounts.Accounts, session string, clk clock.Clock) logReaders {
 	return func(stack runlog.StackRef) functionlogs.Reader {
-		as := run.Acting{Stack: stack, RunID: session, Role: run.Role{ARN: clients.Roles[stack.Account]}}
+		as := acting.Acting{Stack: stack, RunID: session, Role: acting.Role{ARN: clients.Roles[stack.Account]}}
 		return awslogs.Reader(clients.Config(stack.Account, stack.Region), as, clk)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/planfile"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 )
 
 // aheadFlags are the flags of plan and rehearse, which prepare a deploy without running it.
@@ -129,7 +130,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 	} else if !inv.json {
 		inv.streams.Notice("This plan is not saved. To save it for a later deploy, pass --out FILE.")
 	}
-	if err == nil && f.Fail && views.CountPlan(file.Plan).Any() {
+	if err == nil && f.Fail && plancheck.Count(file.Plan).Any() {
 		return exitError{exitFailed}
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -82,7 +82,7 @@ func TestPutKeepsWhatSomebodyElseHasStoredMeanwhile(t *testing.T) {
 	for _, before := range []string{"", "before"} {
 		p := &storedPolicy{objects: &memory.Objects{}}
 		put := func(body string) {
-			if _, err := p.objects.Put(t.Context(), admission.PolicyKey, []byte(body), objectstore.Condition{}); err != nil {
+			if _, err := p.objects.Put(t.Context(), layout.PolicyKey, []byte(body), objectstore.Condition{}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -30,7 +30,7 @@ func TestAFreezeOfAPathIsRefusedButAStoredOneStillLoads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := plane.States().Objects.Put(t.Context(), admission.PolicyKey, []byte(body), objectstore.Condition{}); err != nil {
+	if _, err := plane.States().Objects.Put(t.Context(), layout.PolicyKey, []byte(body), objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
 	if err := plane.Close(); err != nil {

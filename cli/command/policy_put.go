@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -152,7 +152,7 @@ func (p *storedPolicy) versionOf(ctx context.Context, body []byte) (string, diag
 		return "", nil
 	}
 
-	versions, err := bucket.Versions(ctx, admission.PolicyKey)
+	versions, err := bucket.Versions(ctx, layout.PolicyKey)
 	if denied, ok := errors.AsType[*objectstore.DeniedError](err); ok {
 		return "", diag.Diagnostics{{
 			Severity: diag.Warning, Code: "audit_not_recorded", Summary: "the audit record lacks the policy's version ID",
@@ -163,7 +163,7 @@ func (p *storedPolicy) versionOf(ctx context.Context, body []byte) (string, diag
 		return "", nil
 	}
 
-	if now, err := p.objects.Get(ctx, admission.PolicyKey); err != nil || !bytes.Equal(now.Body, body) {
+	if now, err := p.objects.Get(ctx, layout.PolicyKey); err != nil || !bytes.Equal(now.Body, body) {
 		return "", nil
 	}
 	return versions[0].ID, nil

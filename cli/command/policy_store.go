@@ -17,14 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -79,7 +80,7 @@ func openPolicy(ctx context.Context, inv *invocation) (p *storedPolicy, err erro
 
 // localPolicy returns the admission policy for --local, which is stored in the local database. IAM roles are the only principals whose IDs
 // can be looked up in the simulated AWS.
-func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
+func localPolicy(ctx context.Context, plane plane.Plane) (*storedPolicy, error) {
 	account, region, err := plane.Identity(ctx)
 	lookup := func(ctx context.Context, kind, name string) (string, error) {
 		if kind != "role" {
@@ -93,7 +94,7 @@ func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 		return id, nil
 	}
 	return &storedPolicy{
-		objects: plane.States().Objects, location: admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
+		objects: plane.States().Objects, location: layout.PolicyKey, target: policyfile.Target{Account: account}, region: region,
 		directory: policyfile.Directory{Account: account, Lookup: lookup}, states: plane.States(),
 	}, err
 }
@@ -134,7 +135,7 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 	}
 	p := &storedPolicy{
 		objects:  &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: inv.clock},
-		location: "s3://" + bucket.Name + "/" + admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
+		location: "s3://" + bucket.Name + "/" + layout.PolicyKey, target: policyfile.Target{Account: account}, region: region,
 		directory: policyfile.IAM(cfg, account), principal: aws.ToString(who.UserId),
 	}
 	p.states = &state.Store{Objects: p.objects, Prefix: inv.global.StatePrefix, Account: account}
@@ -152,7 +153,7 @@ func (p *storedPolicy) deployed(ctx context.Context) ([]runlog.StackRef, error) 
 }
 
 func (p *storedPolicy) read(ctx context.Context) error {
-	obj, err := p.objects.Get(ctx, admission.PolicyKey)
+	obj, err := p.objects.Get(ctx, layout.PolicyKey)
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 		return nil
@@ -170,7 +171,7 @@ func (p *storedPolicy) read(ctx context.Context) error {
 
 // replace stores a policy, unless the stored one has changed since it was read.
 func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
-	_, err := p.objects.Put(ctx, admission.PolicyKey, body, objectstore.Condition{IfMatch: p.etag, IfNoneMatch: !p.exists})
+	_, err := p.objects.Put(ctx, layout.PolicyKey, body, objectstore.Condition{IfMatch: p.etag, IfNoneMatch: !p.exists})
 	switch {
 	case err == nil:
 		return nil
@@ -180,7 +181,7 @@ func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
 			Next: "Check that you have s3:PutObject on it, and repeat the command.",
 		}}
 	}
-	if now, err := p.objects.Get(ctx, admission.PolicyKey); err == nil && bytes.Equal(now.Body, body) {
+	if now, err := p.objects.Get(ctx, layout.PolicyKey); err == nil && bytes.Equal(now.Body, body) {
 		return nil // an earlier attempt to store this policy succeeded, but its response was lost
 	}
 	return diag.Diagnostics{{

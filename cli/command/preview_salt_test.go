@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 )
 
 func TestAPreviewOnAControlPlaneSaltsItsAssets(t *testing.T) {
@@ -70,12 +71,12 @@ echo '{"version": "48.0.0", "artifacts": {"Api": {"type": "aws:cloudformation:st
 }
 
 // executeOn runs a command on a plane without any environment variables or real pauses. It returns the exit code and both outputs.
-func executeOn(t *testing.T, p Plane, args ...string) (int, string) {
+func executeOn(t *testing.T, p plane.Plane, args ...string) (int, string) {
 	var output strings.Builder
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &output}, Err: views.Stream{Writer: &output}, In: strings.NewReader("")},
 		getenv:  func(string) string { return "" }, clock: skippingClock{clocktest.NewFake(time.Now())},
-		open: func(context.Context, globalFlags) (Plane, error) { return p, nil },
+		open: func(context.Context, globalFlags) (plane.Plane, error) { return p, nil },
 	}
 	code := execute(t.Context(), env, args)
 	return code, output.String()

@@ -228,7 +228,7 @@ func TestDeleteRetainedWarnsOutsideAPreview(t *testing.T) {
 	w.expect(0, "deploy Permanent --yes")
 	w.expect(0, "deploy App --yes --preview pr-1")
 	w.expect(0, "destroy Permanent --dry-run --delete-retained", "!no effect")
-	w.open = func(context.Context, globalFlags) (Plane, error) { return outsideSandbox{keptOpen{w.plane}}, nil }
+	w.open = func(context.Context, globalFlags) (plane.Plane, error) { return outsideSandbox{keptOpen{w.plane}}, nil }
 	w.expect(0, "destroy App --yes --delete-retained", "!no effect")
 	w.expect(0, "destroy Permanent --dry-run", "!no effect")
 	w.expect(0, "destroy Permanent --yes --delete-retained", "--delete-retained has no effect")

@@ -15,7 +15,7 @@ import (
 )
 
 // reportInterrupted names the interrupted runs of the stacks that a listing shows.
-func reportInterrupted(ctx context.Context, streams *views.Streams, p Plane, shown func(runlog.Header) bool) {
+func reportInterrupted(ctx context.Context, streams *views.Streams, p plane.Plane, shown func(runlog.Header) bool) {
 	findDead := p.Capabilities().Dead
 	if findDead == nil {
 		return
@@ -30,7 +30,7 @@ func reportInterrupted(ctx context.Context, streams *views.Streams, p Plane, sho
 
 // readOnlyPlane reports the interrupted runs that its Plane would recover.
 type readOnlyPlane struct {
-	Plane
+	plane.Plane
 	streams *views.Streams
 }
 

@@ -94,7 +94,9 @@ func TestAnUploadIsShownWhereverItIsMade(t *testing.T) {
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
 		getenv:  func(string) string { return "" }, clock: clock.Real{},
-		open: func(context.Context, globalFlags) (Plane, error) { return &uploadingFake{fakePlane: &fakePlane{}}, nil },
+		open: func(context.Context, globalFlags) (plane.Plane, error) {
+			return &uploadingFake{fakePlane: &fakePlane{}}, nil
+		},
 	}
 	if code := execute(t.Context(), env, []string{"deploy", "--app", planeAssembly(t), "--parameters", "StateBucketName=b", "--dry-run", "--json"}); code != exitDone {
 		t.Fatalf("exit code %d:\n%s%s", code, out.String(), errs.String())

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -87,7 +88,7 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 }
 
 // stacksToRollBack returns the stacks that may have changes to revert, and how many stacks the arguments select.
-func stacksToRollBack(ctx context.Context, b *backend, finder Plane, args []string, revertFailed bool) (_ []*assembly.Stack, selected int, _ error) {
+func stacksToRollBack(ctx context.Context, b *backend, finder plane.Plane, args []string, revertFailed bool) (_ []*assembly.Stack, selected int, _ error) {
 	if len(args) == 0 {
 		stacks, err := b.selector.Scope.OnlyJournaled(ctx, finder, b.addresses.FilterOfApp(ctx), revertFailed)
 		return stacks, 0, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 )
 
@@ -35,7 +36,7 @@ a control plane, "latest" is the newest rollout of your role or of the stacks th
 
 // rolloutClient reads and follows the rollouts of a Plane.
 type rolloutClient struct {
-	plane   Plane
+	plane   plane.Plane
 	streams *views.Streams
 	clock   clock.Clock
 	reports *reports
@@ -61,7 +62,7 @@ func (rc rolloutClient) read(ctx context.Context, id string) (*views.RolloutDocu
 	return r, rc.readNewRolloutEvents(ctx, r)
 }
 
-func findRollout(ctx context.Context, p Plane, word string) (string, error) {
+func findRollout(ctx context.Context, p plane.Plane, word string) (string, error) {
 	ids, err := eventlog.Log{Store: p.Log()}.IDs(ctx)
 	if err != nil {
 		return "", fmt.Errorf("listing the rollouts: %w", err)
@@ -84,7 +85,7 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 
 // latestRollout returns the rollout that "latest" means. ids lists all rollouts, newest first. On a control plane it is the newest one that
 // the caller's role has started, or that has one of the caller's stacks. It is "" if there is no such rollout.
-func latestRollout(ctx context.Context, p Plane, ids []string) (string, error) {
+func latestRollout(ctx context.Context, p plane.Plane, ids []string) (string, error) {
 	c := p.Capabilities()
 	if c.Queries == nil {
 		return ids[0], nil
@@ -118,7 +119,7 @@ func (rc rolloutClient) readNewRolloutEvents(ctx context.Context, r *views.Rollo
 }
 
 // notePaused sets r.Paused if the rollout has not ended but no process is executing it.
-func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err error) {
+func notePaused(ctx context.Context, p plane.Plane, r *views.RolloutDocument) (err error) {
 	if paused := p.Capabilities().RolloutPaused; paused != nil && r.Status == eventlog.Running {
 		r.Paused, err = paused(ctx, r.ID)
 	}
@@ -126,13 +127,13 @@ func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err err
 }
 
 // noteRunWait sets r.RunWait.
-func noteRunWait(ctx context.Context, p Plane, r *views.RolloutDocument) (err error) {
+func noteRunWait(ctx context.Context, p plane.Plane, r *views.RolloutDocument) (err error) {
 	r.RunWait, err = eventlog.Log{Store: p.Log()}.RunWait(ctx, r.Events)
 	return err
 }
 
 // readPlans adds to r the plans that are awaiting approval.
-func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
+func readPlans(ctx context.Context, p plane.Plane, r *views.RolloutDocument) error {
 	if r.Approval == nil {
 		return nil
 	}

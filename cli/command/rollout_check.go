@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/flowcheck"
@@ -48,7 +49,7 @@ func (rc rolloutClient) checkRollout(ctx context.Context, o *spec.Order, asm *as
 }
 
 // appProblems checks a rollout's steps and parameter values against the app's templates.
-func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) []rollout.Data {
+func appProblems(ctx context.Context, p plane.Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) []rollout.Data {
 	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm), flowcheck.SplitMoves(o, asm, dueMoves(ctx, p)))
 }
 
@@ -64,7 +65,7 @@ func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(st
 // previousValues returns a function that reports whether a deployed stack has a stored value for a template parameter. If the function
 // can't find out, it returns true. That happens if p is nil or the state can't be read, which is always the case if the command uses a
 // control plane.
-func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
+func previousValues(ctx context.Context, p plane.Plane) flowcheck.Previous {
 	return func(stack spec.Target, parameter string) bool {
 		if p == nil {
 			return true
@@ -87,7 +88,7 @@ func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
 
 // dueMoves returns a function that reports whether the state has the source of a move. If the function can't find out, as with a control
 // plane, it returns false, and the rollout's deploy decides.
-func dueMoves(ctx context.Context, p Plane) func(moves.Link) bool {
+func dueMoves(ctx context.Context, p plane.Plane) func(moves.Link) bool {
 	stored := map[runlog.StackRef][]moves.Resource{}
 	return func(l moves.Link) bool {
 		if p == nil {

@@ -13,7 +13,7 @@ import (
 
 // rolloutsOfTeams is a control plane that has only a run log and capabilities.
 type rolloutsOfTeams struct {
-	Plane
+	plane.Plane
 	log          runlog.Store
 	capabilities plane.Capabilities
 }

@@ -9,12 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // pollInterval returns the interval at which a rollout is polled.
-func pollInterval(p Plane) time.Duration {
+func pollInterval(p plane.Plane) time.Duration {
 	return cmp.Or(p.Capabilities().FollowEvery, 100*time.Millisecond)
 }
 

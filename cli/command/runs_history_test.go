@@ -11,13 +11,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 func TestAControlPlaneShowsTheRunsOfDirectAndSaysWhenRulesLimitAList(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
-		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
 			{"principals": ["AROADEV:*"], "stacks": ["fleet"], "commands": ["deploy"]},
 			{"principals": ["AIDAOPS"], "stacks": ["*"], "accounts": ["*"], "commands": ["state-pull"]}]}`), objectstore.Condition{})
 		u.check(err)

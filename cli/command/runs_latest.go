@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -130,7 +131,7 @@ func (n newest) findRun(ctx context.Context, b *backend) (runlog.Header, error) 
 
 // callersRollouts returns the IDs of the rollouts that "latest" can mean, newest first. On a control plane, those are the one that
 // latestRollout chooses, and the others that the caller's role has started.
-func callersRollouts(ctx context.Context, p Plane) ([]string, error) {
+func callersRollouts(ctx context.Context, p plane.Plane) ([]string, error) {
 	entries, err := eventlog.Log{Store: p.Log()}.Index(ctx)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -86,7 +87,7 @@ func TestAListOfRunsIsCompleteOrSaysThatItIsNot(t *testing.T) {
 
 // withObjects is a plane with another state bucket.
 type withObjects struct {
-	Plane
+	plane.Plane
 	objects *memory.Objects
 }
 
@@ -103,7 +104,7 @@ func TestASearchOfTooManyRecordsIsCut(t *testing.T) {
 		}
 	}
 	k := deployedProject{newInProcess(t, `{}`)}
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		p, err := openPlane(ctx, g)
 		return withObjects{p, objects}, err
 	}

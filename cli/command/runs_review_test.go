@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -52,7 +52,7 @@ func (u *upgrade) inBackground(who, line string) func() (int, string) {
 
 func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
-		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
 			{"principals": ["AROADEV:*"], "stacks": ["guarded"], "commands": ["deploy", "state-rm"], "approval": {"by": ["AIDAOPS", "AROADEV:*"]}}]}`), objectstore.Condition{})
 		u.check(err)
 		app := u.TempDir()
@@ -106,7 +106,7 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 
 func TestRunsShowPrintsThePlanThatWaitsForAnApproval(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
-		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
 			{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AIDAOPS"]}},
 			{"principals": ["AIDAREADER"], "stacks": ["*"], "commands": ["state-pull"]}]}`), objectstore.Condition{})
 		u.check(err)
@@ -141,7 +141,7 @@ func TestRunsShowPrintsThePlanThatWaitsForAnApproval(t *testing.T) {
 
 func TestTheRequesterAndTheApproverSeeAWarningOnce(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
-		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
 			{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AIDAOPS"]}}]}`), objectstore.Condition{})
 		u.check(err)
 		app := u.TempDir()
@@ -174,7 +174,7 @@ func TestTheRequesterAndTheApproverSeeAWarningOnce(t *testing.T) {
 
 func TestTheRequesterAndTheApproverLearnThatADeployIsOutdated(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
-		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [{"principals": ["AIDAOPS"], "stacks": ["*"]},
+		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [{"principals": ["AIDAOPS"], "stacks": ["*"]},
 			{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AIDAOPS"]}}]}`), objectstore.Condition{})
 		u.check(err)
 		app := u.TempDir()
@@ -238,7 +238,7 @@ func TestTheAuditTrailOutlivesTheRuns(t *testing.T) {
 func TestRunsShowAdvisesNoApprovalDuringAFreeze(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
 		store := func(freezes string) {
-			_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "freezes": [`+freezes+`], "rules": [
+			_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "freezes": [`+freezes+`], "rules": [
 				{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": [/* arn:aws:iam::111122223333:role/web-approve */ "AROAOPS:*"]}}]}`),
 				objectstore.Condition{})
 			u.check(err)

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 )
 
@@ -54,7 +55,7 @@ func scriptCommand(args []string, in, out, errs *os.File) int {
 		streams: views.NewStreams(in, out, errs, os.Getenv),
 		getenv:  os.Getenv,
 		clock:   clock.Real{},
-		open: func(_ context.Context, g globalFlags) (Plane, error) {
+		open: func(_ context.Context, g globalFlags) (plane.Plane, error) {
 			if !g.Local {
 				return nil, noControlPlane(errNoCredentials, "there is none in this test")
 			}

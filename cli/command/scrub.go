@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 )
 
@@ -58,7 +58,7 @@ func runScrub(ctx context.Context, inv *invocation, f *scrubFlags, args []string
 	if err != nil {
 		return err
 	}
-	t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: b.selector.WithoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
+	t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: b.selector.WithoutEmpty(d.stacks), parameters: d.parameters, options: request.Options{Tags: d.tags}}
 	found := false
 	err = changeState(ctx, b, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
 		found = d.printEdits(w, r)

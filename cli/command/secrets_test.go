@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
@@ -287,7 +288,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		"Second":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"object","SecretString":{"Ref":"Object"}}},
 		"Third":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"/secure","Type":"String","Value":{"Ref":"Secure"}}}}}`)
 	heard, refuses := executionRecorder{mu: &sync.Mutex{}, text: &bytes.Buffer{}}, false
-	s.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	s.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		p, err := local.Open(ctx, local.Options{
 			Dir: g.LocalDir, Logger: slog.New(slog.NewJSONHandler(heard, &slog.HandlerOptions{Level: slog.LevelDebug})),
 			WrapProvider: func(p provider.Provider) provider.Provider { return secretProvider{p, refuses} },

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 )
 
 // inEachMode runs a test with direct access to the state, and as the caller of a control plane.
@@ -15,7 +17,7 @@ func inEachMode(t *testing.T, k deployedProject, test func(deployedProject)) {
 	})
 	t.Run("through a control plane", func(t *testing.T) {
 		k.T = t
-		k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+		k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 			p, err := openPlane(ctx, g)
 			return asControlPlane{p}, err
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
@@ -88,7 +88,7 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 }
 
 // deploySettings returns the options that cdk.json sets for every deploy of the app. A rollout and an inbox get them with the assembly.
-func deploySettings(inv *invocation) (o run.Options, err error) {
+func deploySettings(inv *invocation) (o request.Options, err error) {
 	o.Tags = inv.settings.tags
 	if o.StackNameTag, err = stackNameTag(); err != nil {
 		return o, err

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -85,7 +86,7 @@ func TestWithoutAnAppAGlobMatchesTheNamesOfDeployedStacks(t *testing.T) {
 
 // submissionSpy records the stacks of the last request.
 type submissionSpy struct {
-	Plane
+	plane.Plane
 	stacks *[]*assembly.Stack
 }
 
@@ -97,7 +98,7 @@ func (p submissionSpy) Submit(ctx context.Context, asm *assembly.Assembly, stack
 func TestTheRollbackOfAStageRevertsConsumersFirst(t *testing.T) {
 	k := newFailedStage(t)
 	var submitted []*assembly.Stack
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		p, err := openPlane(ctx, g)
 		return submissionSpy{p, &submitted}, err
 	}
@@ -136,7 +137,7 @@ func TestTheRollbackOfAStageRevertsConsumersFirst(t *testing.T) {
 func TestAControlPlaneRollsBackAStageWhoseOtherStacksHaveNoChanges(t *testing.T) {
 	k := newFailedStage(t)
 	k.expectRun("rollback Dev-Data --yes", exitDone) // This leaves the stack without state, but with runs.
-	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+	k.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 		p, err := openPlane(ctx, g)
 		return asControlPlane{p}, err
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 func newStateBrowse(inv *invocation) *cobra.Command {
@@ -43,7 +43,7 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 		stack := runlog.StackRef{Account: a.Account, Region: a.Region, Name: a.Name + a.Nested}
 		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", "`slipway state pull "+addrs.InCommand(stack)+"` prints it as it is.")
 	}
-	member, ok := secret.At(record, args[1:])
+	member, ok := jsonvalue.At(record, args[1:])
 	if !ok {
 		return refusal("key_not_found", fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")),
 			"Leave out the last key to list the keys.")

@@ -18,9 +18,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 )
 
@@ -78,13 +78,13 @@ func (in hangingShop) install() {
 	in.check(err)
 	in.Cleanup(func() { in.check(plane.Close()) })
 
-	value, err := json.Marshal(controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+	value, err := json.Marshal(descriptor.Descriptor{
+		Version: descriptor.Version, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 		StateMachine: fakeplane.RunMachine, RolloutStateMachine: fakeplane.RolloutMachine, Table: fakeplane.Table,
 		StateBucket: fakeplane.StateBucket, UploadsBucket: fakeplane.UploadsBucket, VaultKey: fakeplane.VaultKey, Protocol: descriptor.Protocol,
 	})
 	in.check(err)
-	name := controlplane.DescriptorParameter(controlplane.DefaultName)
+	name := descriptor.Parameter(descriptor.DefaultName)
 	in.cloud.With(func(c *fakeaws.Contents) {
 		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(value)}
 	})
@@ -114,7 +114,7 @@ func (r *running) Write(p []byte) (int, error) {
 	return r.text.Write(p)
 }
 
-func (in hangingShop) open(ctx context.Context, g globalFlags) (Plane, error) {
+func (in hangingShop) open(ctx context.Context, g globalFlags) (plane.Plane, error) {
 	cfg := fakeplane.Config(in.perimeter)
 	if !g.Direct {
 		return findPlane(ctx, cfg, g)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 )
 
 // slowAnswer simulates a user who takes an hour to answer a prompt.
@@ -30,7 +31,7 @@ func TestACommandReportsHowLongTheUserHasWaited(t *testing.T) {
 		env := &environment{
 			streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: io.Discard}, In: slowAnswer{wall}, InTerminal: true},
 			getenv:  func(string) string { return "" }, clock: &clocktest.Fake{AutoAdvance: true}, waited: startStopwatch(wall),
-			open: func(context.Context, globalFlags) (Plane, error) {
+			open: func(context.Context, globalFlags) (plane.Plane, error) {
 				// Opening the Plane takes 7 seconds. The reported time must include them, although the run has not started yet.
 				wall.Advance(7 * time.Second)
 				return onePlan(create), nil

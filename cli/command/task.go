@@ -54,7 +54,7 @@ type taskCall struct {
 	// asm is the cloud assembly. It is set only if the command needs the stacks' templates and parameters.
 	asm        *assembly.Assembly
 	parameters map[string]map[string]string
-	options    run.Options
+	options    request.Options
 	dryRun     bool
 	seen       map[string]string
 	// changes is true if the command goes on to change something. Only then may the task recover interrupted runs.

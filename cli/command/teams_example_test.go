@@ -10,8 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -50,7 +51,7 @@ func TestWhatTheExampleForTeamsAllowsOnAPermanentStack(t *testing.T) {
 				}
 				allowed = append(allowed, command)
 				always := slices.ContainsFunc(policy.Approvals(ask), func(a *admission.Approval) bool { return len(a.When) == 0 })
-				if admission.Changes(ask.Command) && always != (account == teamsAccounts["production"]) {
+				if tasks.Changes(ask.Command) && always != (account == teamsAccounts["production"]) {
 					t.Errorf("%s by %s in %s always needs an approval: %t", command, c.role, account, always)
 				}
 			}
@@ -122,7 +123,7 @@ func TestApprovingInGitHubAdmitsNoFurtherRequest(t *testing.T) {
 
 // teamsRequests returns a caller's requests for every command, on each team's stacks, in each account.
 func teamsRequests(who admission.Who) (asks []admission.Ask) {
-	options := []run.Options{{}, {RemoveProtection: true}, {Group: stackgroup.Spec{Name: "pr-7", Preview: true}}}
+	options := []request.Options{{}, {RemoveProtection: true}, {Group: stackgroup.Spec{Name: "pr-7", Preview: true}}}
 	for _, command := range admission.Open().Rules[0].Commands {
 		for _, account := range []string{teamsControlAccount, teamsAccounts["development"], teamsAccounts["production"]} {
 			for _, stack := range []string{"web-shop", "OrdersData", "SlipwayControlPlane"} {

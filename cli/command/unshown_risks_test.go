@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -17,7 +18,7 @@ const unshownRisk = "a risk that was not in the plan"
 
 // meddled is a mode in which something happens between a plan and its deploy.
 type meddled struct {
-	Plane
+	plane.Plane
 	meanwhile func()
 }
 
@@ -31,7 +32,7 @@ func (m meddled) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*a
 // changingValue returns a world in which the SSM parameter /value changes after each plan.
 func (w groupWorld) changingValue(value string) groupWorld {
 	other := w
-	other.open = func(context.Context, globalFlags) (Plane, error) {
+	other.open = func(context.Context, globalFlags) (plane.Plane, error) {
 		return meddled{keptOpen{w.plane}, func() { w.putValue(value) }}, nil
 	}
 	return other

@@ -21,9 +21,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/setup/planecode"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -98,17 +99,17 @@ func (u *upgrade) zonesAndRefStay() {
 // withOnlyRule calls f while the admission policy has one rule, which is that of `slipway bootstrap` after a change.
 func (u *upgrade) withOnlyRule(change func(*admission.Rule), f func()) {
 	objects := u.plane.Engine.Objects
-	stored, err := objects.Get(u.Context(), admission.PolicyKey)
+	stored, err := objects.Get(u.Context(), layout.PolicyKey)
 	u.check(err)
 	policy := admission.Open()
 	policy.Rules[0].Roles = []admission.Role{{ARN: releases.Role(fakeaws.Account)}}
 	change(&policy.Rules[0])
 	body, err := json.Marshal(policy)
 	u.check(err)
-	_, err = objects.Put(u.Context(), admission.PolicyKey, body, objectstore.Condition{})
+	_, err = objects.Put(u.Context(), layout.PolicyKey, body, objectstore.Condition{})
 	u.check(err)
 	f()
-	_, err = objects.Put(u.Context(), admission.PolicyKey, stored.Body, objectstore.Condition{})
+	_, err = objects.Put(u.Context(), layout.PolicyKey, stored.Body, objectstore.Condition{})
 	u.check(err)
 }
 
@@ -163,12 +164,12 @@ func (u *upgrade) stateBucketIsRegistered() {
 	if len(buckets) != 2 || buckets[1].Name != fakeplane.StateBucket || buckets[1].Error != "" {
 		u.Errorf("the state buckets are %+v, want the second to be %s", buckets, fakeplane.StateBucket)
 	}
-	u.wantRequest("the bucket of the storage", func(r run.Request) bool { return len(r.Assets) > 0 && r.Assets[0].StorageBucket == "own-assets" })
+	u.wantRequest("the bucket of the storage", func(r request.Request) bool { return len(r.Assets) > 0 && r.Assets[0].StorageBucket == "own-assets" })
 }
 
 func (u *upgrade) serviceIsKnownAsUnstable() {
-	u.wantRequest("the version of the CDK", func(r run.Request) bool { return r.NewerCDK == releases.NewerCDK })
-	u.wantRequest("an awaited service", func(r run.Request) bool { return slices.Contains(r.Forecast.Awaited, "serving~Web") })
+	u.wantRequest("the version of the CDK", func(r request.Request) bool { return r.NewerCDK == releases.NewerCDK })
+	u.wantRequest("an awaited service", func(r request.Request) bool { return slices.Contains(r.Forecast.Awaited, "serving~Web") })
 	u.wantRun("an unstable service", func(h runlog.Header, ops []runlog.Op) bool {
 		return len(h.Unstable) == 1 && h.Unstable[0].LogicalID == "Web" && slices.ContainsFunc(ops, func(op runlog.Op) bool { return op.Unstable })
 	})
@@ -193,7 +194,7 @@ func (u *upgrade) runDetailsAreReadable() {
 		return h.Audit != nil && h.Audit.PrincipalARN == fakeaws.UserARN && h.Counts.Drifted == 1
 	})
 	u.wantRun("the name of its executions", func(h runlog.Header, _ []runlog.Op) bool { return h.Subject == "inbox_pipeline" })
-	u.wantRequest("the destination of an asset", func(r run.Request) bool {
+	u.wantRequest("the destination of an asset", func(r request.Request) bool {
 		return len(r.Stacks) == 1 && len(r.Stacks[0].AssetUses) == 1 && r.Stacks[0].AssetUses[0].At.Key == "retained.html"
 	})
 }
@@ -230,7 +231,7 @@ func (u *upgrade) wantRun(what string, matches func(runlog.Header, []runlog.Op) 
 }
 
 // wantRequest checks that a run has a stored request that matches.
-func (u *upgrade) wantRequest(what string, matches func(run.Request) bool) {
+func (u *upgrade) wantRequest(what string, matches func(request.Request) bool) {
 	u.Helper()
 	u.withStores(func(states *state.Store, _ runlog.Store) {
 		list, err := states.Objects.List(u.Context(), "slipway/runs/")
@@ -241,7 +242,7 @@ func (u *upgrade) wantRequest(what string, matches func(run.Request) bool) {
 			}
 			object, err := states.Objects.Get(u.Context(), info.Key)
 			u.check(err)
-			var req run.Request
+			var req request.Request
 			u.check(json.Unmarshal(object.Body, &req))
 			if matches(req) {
 				return

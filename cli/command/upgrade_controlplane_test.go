@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
@@ -44,11 +44,11 @@ func (u *upgrade) largeEventIsReadable() {
 
 // uploadsAreReadable decodes the documents that callers and the control plane have exchanged.
 func (u *upgrade) uploadsAreReadable() {
-	var descriptor string
-	u.cloud.With(func(c *fakeaws.Contents) { descriptor = c.Parameters["/slipway/control-plane"].Value })
-	d, err := controlplane.ParseDescriptor([]byte(descriptor))
+	var described string
+	u.cloud.With(func(c *fakeaws.Contents) { described = c.Parameters["/slipway/control-plane"].Value })
+	d, err := descriptor.Parse([]byte(described))
 	u.check(err)
-	u.wantSameJSON("the descriptor", []byte(descriptor), d)
+	u.wantSameJSON("the descriptor", []byte(described), d)
 
 	uploads := u.bucket(fakeplane.UploadsBucket)
 	objects, err := uploads.List(u.Context(), "uploads/")

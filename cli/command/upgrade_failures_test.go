@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -78,8 +78,8 @@ func (u *upgrade) resettingPlanDeploys() {
 }
 
 func (u *upgrade) forecastsAreReadable() {
-	u.wantRequest("an API's replaced deployment", func(r run.Request) bool { return len(r.Forecast.Redeployed) > 0 })
-	u.wantRequest("a nested stack's unfinished resource", func(r run.Request) bool { return r.Forecast.NoRollback })
+	u.wantRequest("an API's replaced deployment", func(r request.Request) bool { return len(r.Forecast.Redeployed) > 0 })
+	u.wantRequest("a nested stack's unfinished resource", func(r request.Request) bool { return r.Forecast.NoRollback })
 }
 
 // ignoredTagIsNoDrift checks a resource with a foreign tag, which only the list in the sidecar excuses.

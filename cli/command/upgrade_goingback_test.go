@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -33,11 +33,11 @@ func (u *upgrade) measuredRefAndNamesAreKept() {
 func (u *upgrade) requestsAreReadable() {
 	switch u.mode {
 	case releases.Local:
-		u.wantRequest("equivalent revisions", func(r run.Request) bool { return len(r.Forecast.Revisions) > 0 })
+		u.wantRequest("equivalent revisions", func(r request.Request) bool { return len(r.Forecast.Revisions) > 0 })
 	case releases.Direct:
-		u.wantRequest("the IAM identity", func(r run.Request) bool { return r.Audit != nil && r.Audit.Credentials == fakeaws.UserARN })
+		u.wantRequest("the IAM identity", func(r request.Request) bool { return r.Audit != nil && r.Audit.Credentials == fakeaws.UserARN })
 	case releases.ControlPlane:
-		u.wantRequest("the mark of a watch", func(r run.Request) bool { return r.Watch })
+		u.wantRequest("the mark of a watch", func(r request.Request) bool { return r.Watch })
 	}
 }
 

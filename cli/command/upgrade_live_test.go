@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -99,8 +99,8 @@ func (u *upgrade) addedZoneIsIgnored() {
 
 // cdkStorageIsKept redeploys a migrated stack without a flag. It returns the resource that the stack retains.
 func (u *upgrade) cdkStorageIsKept() (left string) {
-	u.wantRequest("a stack for Slipway's storage", func(r run.Request) bool { return len(r.Stacks) == 1 && r.Stacks[0].Redirected })
-	u.wantRequest("a stack for the CDK's storage", func(r run.Request) bool { return len(r.Stacks) == 1 && r.Stacks[0].CDKStorage })
+	u.wantRequest("a stack for Slipway's storage", func(r request.Request) bool { return len(r.Stacks) == 1 && r.Stacks[0].Redirected })
+	u.wantRequest("a stack for the CDK's storage", func(r request.Request) bool { return len(r.Stacks) == 1 && r.Stacks[0].CDKStorage })
 	u.change("deploy --app apps/cdk-storage", runlog.Counts{Unchanged: 1})
 	u.run("destroy --app apps/cdk-storage --yes")
 	return fakeaws.Account + " eu-north-1 AWS::Location::Tracker s3://" + releases.CDKBucket + "/kept.html"
@@ -150,7 +150,7 @@ func (u *upgrade) inboxRunHasItsOrigin(newer runlog.Header) {
 
 // savedPlanKeepsItsLimit looks at the request that the deploy of the saved plan has stored.
 func (u *upgrade) savedPlanKeepsItsLimit() {
-	u.wantRequest("the saved plan's limit on stacks", func(r run.Request) bool {
+	u.wantRequest("the saved plan's limit on stacks", func(r request.Request) bool {
 		return r.Command == runlog.CommandDeploy && r.PlanRun != "" && r.Options.MoreSmallStacks
 	})
 }

@@ -28,6 +28,7 @@ import (
 	built "github.com/slipway-cdk/slipway/pkg/lib/version"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -151,7 +152,7 @@ func (u *upgrade) check(err error) {
 }
 
 // open does what openPlane does, with the test's clock and the fake AWS.
-func (u *upgrade) open(ctx context.Context, g globalFlags) (Plane, error) {
+func (u *upgrade) open(ctx context.Context, g globalFlags) (plane.Plane, error) {
 	switch u.mode {
 	case releases.Local:
 		return local.Open(ctx, local.Options{Dir: g.LocalDir, Clock: u.clock, Carrier: u.runDetached})

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -153,7 +154,7 @@ func (w *dataWorld) execute(approve bool, args ...string) *dataSession {
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: s}, Err: views.Stream{Writer: s}, In: s, InTerminal: true},
 		getenv:  func(string) string { return "" }, clock: clock.Real{},
-		open: func(context.Context, globalFlags) (Plane, error) { return s, nil },
+		open: func(context.Context, globalFlags) (plane.Plane, error) { return s, nil },
 	}
 	s.code = execute(w.Context(), env, append(slices.Clone(args), "--local"))
 	s.shown.hasLevel = slices.Contains(args, approveStateful)

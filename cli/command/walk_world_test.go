@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -34,7 +35,7 @@ type walkPlace struct{ account, stack, id string }
 type walkWorld struct {
 	*testing.T
 	dir   string
-	plane Plane
+	plane plane.Plane
 	log   []string
 	// live holds the properties of each resource that exists in the simulated AWS.
 	live map[walkPlace]jsonObject
@@ -61,7 +62,7 @@ type walkWorld struct {
 }
 
 // keptOpen is a Plane that stays open across commands, because opening a Plane takes longer than most commands do.
-type keptOpen struct{ Plane }
+type keptOpen struct{ plane.Plane }
 
 func (keptOpen) Close() error { return nil }
 
@@ -120,7 +121,7 @@ func (w *walkWorld) run(args ...string) (code int, stdout, all string) {
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
 		getenv:  func(string) string { return "" }, clock: clock.Real{},
-		open: func(context.Context, globalFlags) (Plane, error) { return keptOpen{w.plane}, nil },
+		open: func(context.Context, globalFlags) (plane.Plane, error) { return keptOpen{w.plane}, nil },
 	}
 	w.sent = nil
 	code = execute(w.Context(), env, append(slices.Clone(args), "--local"))

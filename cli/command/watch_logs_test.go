@@ -24,7 +24,7 @@ import (
 
 // loggingPlane is a plane in which every log group has one event.
 type loggingPlane struct {
-	Plane
+	plane.Plane
 	readers *int
 }
 
@@ -85,7 +85,7 @@ func TestWatchShowsTheLogsOfItsFunctions(t *testing.T) {
 		env := &environment{
 			streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: errs}},
 			getenv:  func(string) string { return "" }, clock: clock.Real{},
-			open: func(ctx context.Context, g globalFlags) (Plane, error) {
+			open: func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 				p, err := openPlane(ctx, g)
 				return loggingPlane{p, &readers}, err
 			},

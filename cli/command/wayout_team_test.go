@@ -19,8 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -76,11 +78,11 @@ func (w *groupWorld) becomeCaller() {
 
 	names := strings.NewReplacer(teamsAccounts[w.teamEnvironment()], sandbox.DefaultAccount, `"web-*"`, `"Shop", "Protected"`)
 	policy := []byte(names.Replace(string(teamsPolicy(w.T))))
-	if _, err := e.Objects.Put(w.Context(), admission.PolicyKey, policy, objectstore.Condition{}); err != nil {
+	if _, err := e.Objects.Put(w.Context(), layout.PolicyKey, policy, objectstore.Condition{}); err != nil {
 		w.Fatal(err)
 	}
 	w.mode = []string{"--account", sandbox.DefaultAccount}
-	w.open = func(context.Context, globalFlags) (Plane, error) { return p.as("web-team"), nil }
+	w.open = func(context.Context, globalFlags) (plane.Plane, error) { return p.as("web-team"), nil }
 	w.Cleanup(func() {
 		if n := p.approved.Load(); (n > 0) != (w.teamEnvironment() == "production") {
 			w.Errorf("%d runs have needed an approval in %s", n, w.teamEnvironment())

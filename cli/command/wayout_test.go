@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -53,7 +54,7 @@ func (w groupWorld) typeIn(args ...string) advice.Outcome {
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: endingWatch{&errs, interrupt}}, In: agreeing{}, InTerminal: true},
 		getenv:  func(string) string { return "" }, clock: clock.Real{},
-		open: func(ctx context.Context, g globalFlags) (Plane, error) {
+		open: func(ctx context.Context, g globalFlags) (plane.Plane, error) {
 			if g.Direct || g.Local != (w.teamEnvironment() == "") {
 				return nil, errors.New("the command would leave the user's mode")
 			}

@@ -8,15 +8,15 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // previewWidth is the maximum width of the shortened value that the JSON browser shows next to each key.
 const previewWidth = 100
 
 // Browse prints the value at a path in a JSON document. On a terminal, the user can then navigate and search the document.
-func (s *Streams) Browse(ctx context.Context, title string, document any, at secret.Path) error {
-	here := func() any { v, _ := secret.At(document, at); return v }
+func (s *Streams) Browse(ctx context.Context, title string, document any, at jsonvalue.Path) error {
+	here := func() any { v, _ := jsonvalue.At(document, at); return v }
 	for choices := childPaths(here()); ; {
 		fmt.Fprintln(s.Out, s.Out.palette().bold(Clean(strings.Join(append([]string{title}, at...), " > "))))
 		s.listChoices(here(), choices)
@@ -27,7 +27,7 @@ func (s *Streams) Browse(ctx context.Context, title string, document any, at sec
 		if err != nil || answer == "" || answer == "q" {
 			return err
 		}
-		_, named := secret.At(here(), secret.Path{answer})
+		_, named := jsonvalue.At(here(), jsonvalue.Path{answer})
 		switch n, err := strconv.Atoi(answer); {
 		case answer == "..":
 			at = at[:max(len(at)-1, 0)]
@@ -45,12 +45,12 @@ func (s *Streams) Browse(ctx context.Context, title string, document any, at sec
 	}
 }
 
-func (s *Streams) listChoices(here any, choices []secret.Path) {
+func (s *Streams) listChoices(here any, choices []jsonvalue.Path) {
 	if len(choices) == 0 {
 		fmt.Fprintln(s.Out.Writer, value(here, 0))
 	}
 	for i, path := range choices {
-		member, _ := secret.At(here, path)
+		member, _ := jsonvalue.At(here, path)
 		excerpt := value(member, previewWidth)
 		if r, _ := member.(map[string]any); r["resourceType"] != nil {
 			excerpt = Clean(fmt.Sprintf("%v  %v", r["resourceType"], r["physicalId"]))
@@ -59,15 +59,15 @@ func (s *Streams) listChoices(here any, choices []secret.Path) {
 	}
 }
 
-func childPaths(v any) (members []secret.Path) {
+func childPaths(v any) (members []jsonvalue.Path) {
 	switch v := v.(type) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(v)) {
-			members = append(members, secret.Path{name})
+			members = append(members, jsonvalue.Path{name})
 		}
 	case []any:
 		for i := range v {
-			members = append(members, secret.Path{strconv.Itoa(i)})
+			members = append(members, jsonvalue.Path{strconv.Itoa(i)})
 		}
 	}
 	return members
@@ -75,9 +75,9 @@ func childPaths(v any) (members []secret.Path) {
 
 // searchPaths searches the JSON value v for keys and scalar values that contain text, and returns their paths. It does not search below a
 // key that matches. The search is case-insensitive, but text must be passed in lower case.
-func searchPaths(at secret.Path, v any, text string) (found []secret.Path) {
+func searchPaths(at jsonvalue.Path, v any, text string) (found []jsonvalue.Path) {
 	for _, name := range childPaths(v) {
-		member, _ := secret.At(v, name)
+		member, _ := jsonvalue.At(v, name)
 		path := slices.Concat(at, name)
 		words := name[0]
 		if len(childPaths(member)) == 0 {

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 )
 
 // nestedPlan returns a plan with four nested stacks: one unchanged, one updated, one deleted, and one whose changes are unknown.
@@ -36,12 +37,12 @@ func TestNestedStackHeadingsShowTheirPath(t *testing.T) {
 
 func TestNestedStacksCount(t *testing.T) {
 	list := nestedPlan()
-	want := PlanCounts{Create: 1, Update: 1, Delete: 1, Unchanged: 3, Undecided: 1}
-	if c := CountPlan(list); c != want {
+	want := plancheck.Counts{Create: 1, Update: 1, Delete: 1, Unchanged: 3, Undecided: 1}
+	if c := plancheck.Count(list); c != want {
 		t.Errorf("counted %+v, want %+v", c, want)
 	}
 	// A nested stack whose changes can't be determined is reported in the plan, but does not count as a difference.
-	c := CountPlan(list[3:4])
+	c := plancheck.Count(list[3:4])
 	if got := c.String(); c.Any() || got != "1 nested stack not compared, 0 unchanged" {
 		t.Errorf("got %+v (%q), want no changes and 1 nested stack not compared", c, got)
 	}
@@ -50,7 +51,7 @@ func TestNestedStacksCount(t *testing.T) {
 func TestAStackThatIsComparedLaterSaysWhy(t *testing.T) {
 	s, out, _ := buffers()
 	c := s.Plan(s.Out, []plan.StackView{{Stack: "Reader", Region: "eu-west-1", Undecided: "the condition C needs the parameter Z"}}, Summary)
-	if want := (PlanCounts{Later: 1}); c != want {
+	if want := (plancheck.Counts{Later: 1}); c != want {
 		t.Errorf("counted %+v", c)
 	}
 	for _, part := range []string{"not compared: the condition C needs the parameter Z", "1 stack not compared"} {

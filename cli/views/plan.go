@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 )
@@ -32,7 +33,7 @@ const valueLimit = 60
 const namedUnchanged = 3
 
 // Plan prints plans in human-readable form and returns their total counts.
-func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCounts {
+func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) plancheck.Counts {
 	p := s.planPrinter(to, style)
 	p.refusal = s.refusal
 	p.oneLine = style == Summary && s.InTerminal
@@ -57,7 +58,7 @@ func (s *Streams) planPrinter(to Stream, style PlanStyle) planPrinter {
 	return planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose, names: &s.Names}
 }
 
-func (p planPrinter) plan(list []plan.StackView) PlanCounts {
+func (p planPrinter) plan(list []plan.StackView) plancheck.Counts {
 	p.names.AddPlans(list)
 	shown := slices.DeleteFunc(slices.Clone(list), Unchanged)
 	if p.verbose || len(list)-len(shown) <= namedUnchanged {
@@ -75,7 +76,7 @@ func (p planPrinter) plan(list []plan.StackView) PlanCounts {
 	if risks.MayDestroy() && !risks.MayLoseData() && !rebuilt {
 		p.line(noDataAtRisk(risks))
 	}
-	counts := CountPlan(list)
+	counts := plancheck.Count(list)
 	label := "Plan: "
 	if p.style == Detail {
 		label = "Differences: "

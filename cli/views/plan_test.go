@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
@@ -92,16 +93,16 @@ func TestPlanNamesTheActionInWordsWithAndWithoutColour(t *testing.T) {
 }
 
 func TestCountPlan(t *testing.T) {
-	c := CountPlan(bigPlan())
-	want := PlanCounts{Create: 1, Update: 3, Replace: 4, Delete: 1, Retain: 1, Record: 1, Unchanged: 8, Outputs: 4}
+	c := plancheck.Count(bigPlan())
+	want := plancheck.Counts{Create: 1, Update: 3, Replace: 4, Delete: 1, Retain: 1, Record: 1, Unchanged: 8, Outputs: 4}
 	if c != want {
 		t.Errorf("counted %+v, want %+v", c, want)
 	}
 	// An output that can't be computed does not count as a change by itself.
-	if c := CountPlan(bigPlan()[1:]); c.Any() {
+	if c := plancheck.Count(bigPlan()[1:]); c.Any() {
 		t.Errorf("%+v counts as a change", c)
 	}
-	if got := CountPlan(nil).String(); got != "no changes, 0 unchanged" {
+	if got := plancheck.Count(nil).String(); got != "no changes, 0 unchanged" {
 		t.Errorf("an empty plan is %q", got)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/examples/internal/apptest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -63,13 +64,13 @@ func newCountingPlane(t *testing.T, creates *atomic.Int64) *local.Plane {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if h := deploy(t, p, other, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deploy(t, p, other, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	return p
 }
 
-func deploy(t *testing.T, p *local.Plane, asm *assembly.Assembly, opts run.Options) runlog.Header {
+func deploy(t *testing.T, p *local.Plane, asm *assembly.Assembly, opts request.Options) runlog.Header {
 	t.Helper()
 	ctx := context.Background()
 	opts.DisableValidation = true // The name conflict must occur during the deploy, not during planning.
@@ -163,11 +164,11 @@ func testFailingResource(t *testing.T, good, bad *assembly.Assembly) {
 
 func testRolledBack(t *testing.T, good, bad *assembly.Assembly) {
 	p := newPlane(t)
-	if h := deploy(t, p, good, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deploy(t, p, good, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	was, lived := webState(t, p), live(t, p)
-	h := deploy(t, p, bad, run.Options{})
+	h := deploy(t, p, bad, request.Options{})
 	if h.Result != runlog.ResultFailed || h.Failure == nil || !strings.HasPrefix(h.Failure.LogicalID, "Inbox") {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
@@ -177,7 +178,7 @@ func testRolledBack(t *testing.T, good, bad *assembly.Assembly) {
 	if d := gocmp.Diff(lived, live(t, p)); d != "" {
 		t.Errorf("what exists (-before +after):\n%s", d)
 	}
-	if h := deploy(t, p, good, run.Options{}); h.Result != runlog.ResultSucceeded || h.Counts.Created+h.Counts.Updated+h.Counts.Replaced+h.Counts.Deleted != 0 {
+	if h := deploy(t, p, good, request.Options{}); h.Result != runlog.ResultSucceeded || h.Counts.Created+h.Counts.Updated+h.Counts.Replaced+h.Counts.Deleted != 0 {
 		t.Errorf("the version before is not what stands: %+v", h.Counts)
 	}
 }
@@ -186,11 +187,11 @@ func testFirstDeploy(t *testing.T, bad *assembly.Assembly) {
 	p := newPlane(t)
 	data := *bad
 	data.Stacks = bad.Stacks[:1]
-	if h := deploy(t, p, &data, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deploy(t, p, &data, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	lived := live(t, p)
-	if h := deploy(t, p, bad, run.Options{}); h.Result != runlog.ResultFailed {
+	if h := deploy(t, p, bad, request.Options{}); h.Result != runlog.ResultFailed {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	if d := gocmp.Diff(lived, live(t, p)); d != "" {
@@ -204,7 +205,7 @@ func testFirstDeploy(t *testing.T, bad *assembly.Assembly) {
 func testContinueAfterFailure(t *testing.T, bad, fixed *assembly.Assembly) {
 	var creates atomic.Int64
 	p := newCountingPlane(t, &creates)
-	if h := deploy(t, p, bad, run.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
+	if h := deploy(t, p, bad, request.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	kept := webState(t, p)
@@ -212,7 +213,7 @@ func testContinueAfterFailure(t *testing.T, bad, fixed *assembly.Assembly) {
 		t.Fatal("nothing is kept")
 	}
 	before := creates.Load()
-	h := deploy(t, p, fixed, run.Options{})
+	h := deploy(t, p, fixed, request.Options{})
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
@@ -229,7 +230,7 @@ func testContinueAfterFailure(t *testing.T, bad, fixed *assembly.Assembly) {
 		t.Errorf("the journal is left: %v", left)
 	}
 	clean := newPlane(t)
-	if h := deploy(t, clean, fixed, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deploy(t, clean, fixed, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("%s %+v", h.Result, h.Failure)
 	}
 	if d := gocmp.Diff(withStableNames(t, webState(t, clean)), withStableNames(t, is)); d != "" {

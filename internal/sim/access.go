@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -60,7 +61,7 @@ type runRequest struct {
 	RunID, Root string
 	Stacks      []runlog.StackRef
 	Command     runlog.Command
-	Options     run.Options
+	Options     request.Options
 }
 
 // noteRequest checks whether a store call writes the request of a run, and if so records the request.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -20,9 +20,9 @@ type cloud struct {
 	live map[string]*liveResource // the existing resources, keyed by type and physical ID
 	// names maps a resource's type and name to the resource's key in live.
 	names    map[string]string
-	requests map[string]*request
-	tokens   map[string]*request // the requests received so far, keyed by API and client token
-	failed   map[string]bool     // requests whose resource handler has failed, keyed by API and client token
+	requests map[string]*cloudRequest
+	tokens   map[string]*cloudRequest // the requests received so far, keyed by API and client token
+	failed   map[string]bool          // requests whose resource handler has failed, keyed by API and client token
 	serial   int
 	// mutations counts the creates, updates and deletes.
 	mutations int
@@ -55,8 +55,8 @@ type liveResource struct {
 	health health
 }
 
-// request is one create, update or delete that the fake AWS has accepted, and that may complete later.
-type request struct {
+// cloudRequest is one create, update or delete that the fake AWS has accepted, and that may complete later.
+type cloudRequest struct {
 	token, operation, typ, id, body string
 	at, ready                       time.Time
 	code, message                   string
@@ -64,8 +64,8 @@ type request struct {
 
 func newCloud(w *world, env environment) *cloud {
 	return &cloud{
-		w: w, env: env, live: map[string]*liveResource{}, names: map[string]string{}, requests: map[string]*request{},
-		tokens: map[string]*request{}, failed: map[string]bool{}, rejectedSince: map[string]time.Time{}, freed: map[string]time.Time{},
+		w: w, env: env, live: map[string]*liveResource{}, names: map[string]string{}, requests: map[string]*cloudRequest{},
+		tokens: map[string]*cloudRequest{}, failed: map[string]bool{}, rejectedSince: map[string]time.Time{}, freed: map[string]time.Time{},
 	}
 }
 
@@ -157,7 +157,7 @@ func (c *cloud) create(ctx context.Context, typ string, props map[string]any, to
 		id = name
 	}
 	t := &liveResource{typ: typ, id: id, name: name, props: props, token: token, createdAt: c.w.s.time(), owner: ownerOf(textOf(typ, props))}
-	t.createdBy = deploymentOf(run.ActingOf(ctx).RunID)
+	t.createdBy = deploymentOf(acting.Of(ctx).RunID)
 	c.live[typ+" "+id] = t
 	if name != "" {
 		c.names[typ+" "+name] = typ + " " + id

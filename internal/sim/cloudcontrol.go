@@ -40,7 +40,7 @@ var ccFaults = faultResponses{
 
 // CreateResource implements cloudcontrol.API.
 func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResourceInput, _ ...func(*cloudcontrol.Options)) (out *cloudcontrol.CreateResourceOutput, err error) {
-	ev, err := a.start("CREATE", *in.TypeName, "", *in.DesiredState, *in.ClientToken, func(r *request) error {
+	ev, err := a.start("CREATE", *in.TypeName, "", *in.DesiredState, *in.ClientToken, func(r *cloudRequest) error {
 		props := map[string]any{}
 		if err := json.Unmarshal([]byte(*in.DesiredState), &props); err != nil {
 			return exception("InvalidRequestException", err.Error())
@@ -83,7 +83,7 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 
 // UpdateResource implements cloudcontrol.API.
 func (a ccAPI) UpdateResource(ctx context.Context, in *cloudcontrol.UpdateResourceInput, _ ...func(*cloudcontrol.Options)) (*cloudcontrol.UpdateResourceOutput, error) {
-	ev, err := a.start("UPDATE", *in.TypeName, *in.Identifier, *in.PatchDocument, *in.ClientToken, func(r *request) error {
+	ev, err := a.start("UPDATE", *in.TypeName, *in.Identifier, *in.PatchDocument, *in.ClientToken, func(r *cloudRequest) error {
 		t := a.c.get(r.typ, r.id)
 		if t == nil {
 			return exception("ResourceNotFoundException", "there is no "+r.id)
@@ -116,7 +116,7 @@ func (a ccAPI) UpdateResource(ctx context.Context, in *cloudcontrol.UpdateResour
 
 // DeleteResource implements cloudcontrol.API.
 func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResourceInput, _ ...func(*cloudcontrol.Options)) (*cloudcontrol.DeleteResourceOutput, error) {
-	ev, err := a.start("DELETE", *in.TypeName, *in.Identifier, "", *in.ClientToken, func(r *request) error {
+	ev, err := a.start("DELETE", *in.TypeName, *in.Identifier, "", *in.ClientToken, func(r *cloudRequest) error {
 		t := a.c.get(r.typ, r.id)
 		if t == nil {
 			return exception("ResourceNotFoundException", "there is no "+r.id)
@@ -143,7 +143,7 @@ func (a ccAPI) DeleteResource(ctx context.Context, in *cloudcontrol.DeleteResour
 
 // start begins an asynchronous Cloud Control operation, and returns its progress event. If an earlier request had the same client token,
 // start returns that request's event instead.
-func (a ccAPI) start(operation, typ, id, body, token string, effect func(*request) error) (ev *types.ProgressEvent, err error) {
+func (a ccAPI) start(operation, typ, id, body, token string, effect func(*cloudRequest) error) (ev *types.ProgressEvent, err error) {
 	method := "cloudcontrol." + operation[:1] + strings.ToLower(operation[1:]) + "Resource"
 	ans := ccFaults
 	// A failure of the resource handler is not an API error. The call succeeds, and the request's progress event reports the failure.
@@ -163,7 +163,7 @@ func (a ccAPI) start(operation, typ, id, body, token string, effect func(*reques
 				return exception("ConcurrentOperationException", "another operation runs on "+id)
 			}
 		}
-		r := &request{token: token, operation: operation, typ: typ, id: id, body: body, at: now, ready: now.Add(a.c.durationOf(token)), code: code}
+		r := &cloudRequest{token: token, operation: operation, typ: typ, id: id, body: body, at: now, ready: now.Add(a.c.durationOf(token)), code: code}
 		if code != "" {
 			r.message = "the handler failed"
 		}
@@ -193,7 +193,7 @@ var errHandler = fmt.Errorf("the handler of the resource fails")
 func requestToken(token string) string { return "request-of-" + token }
 
 // event returns the current progress event of a request.
-func (c *cloud) event(r *request) *types.ProgressEvent {
+func (c *cloud) event(r *cloudRequest) *types.ProgressEvent {
 	ev := &types.ProgressEvent{
 		Operation: types.Operation(r.operation), TypeName: aws.String(r.typ), RequestToken: aws.String(requestToken(r.token)),
 		OperationStatus: types.OperationStatusInProgress, EventTime: aws.Time(r.at),

@@ -51,7 +51,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 		if isBad(req.Properties, req.Type) {
 			return providerError(provider.KindFailed, d.c.rejection(req.Type, req.Properties))
 		}
-		result := &request{}
+		result := &cloudRequest{}
 		if !w.s.faults.off && w.s.faults.rate[Refused] > 0 && hashed(w.seed, "times out", req.Token)%12 == 0 {
 			w.recordSituation(handlerTimeout)
 			result.ready = w.s.time().Add(serviceTimeout)
@@ -71,7 +71,7 @@ func (d *custom) once(ctx context.Context, method string, req provider.Request, 
 
 // response returns the result of a request. If the custom resource's handler will never respond, response reports that the request is still
 // in progress, so that the engine polls it.
-func (d *custom) response(req provider.Request, r *request) provider.Progress {
+func (d *custom) response(req provider.Request, r *cloudRequest) provider.Progress {
 	if !r.ready.IsZero() {
 		handle := &provider.Handle{Version: 1, Provider: "custom", Data: json.RawMessage(encodeJSON(handleData{Ready: r.ready}))}
 		return provider.Progress{Handle: handle, RetryAfter: serviceTimeout / 2}
@@ -151,7 +151,7 @@ func (d *custom) Poll(_ context.Context, req provider.Request, h provider.Handle
 		}
 		return &provider.Error{Kind: provider.KindTimeout, Code: "NoResponse", Message: "the handler has not responded"}
 	})
-	return orZero(d.response(req, &request{ready: data.Ready}), err)
+	return orZero(d.response(req, &cloudRequest{ready: data.Ready}), err)
 }
 
 // storedResponse returns the response to a request if the handler has already sent it.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -58,13 +59,13 @@ func (w *world) showPlan(o *order) {
 // checkDelete checks that a run deletes only resources that its plan showed as deleted. It is called for every attempt to delete an
 // existing resource, even if the attempt fails.
 func (c *cloud) checkDelete(ctx context.Context, t *liveResource) {
-	by := deploymentOf(run.ActingOf(ctx).RunID)
+	by := deploymentOf(acting.Of(ctx).RunID)
 	if by == "" {
 		c.w.violate(deletesAreShown, "%s of %s is deleted by no run", t.id, t.owner)
 		return
 	}
 	if c.w.onDelete != nil {
-		c.w.onDelete(run.ActingOf(ctx).RunID, t)
+		c.w.onDelete(acting.Of(ctx).RunID, t)
 	}
 	shown := c.w.shown[by]
 	if shown == nil || t.createdBy == by {
@@ -72,7 +73,7 @@ func (c *cloud) checkDelete(ctx context.Context, t *liveResource) {
 	}
 	c.w.s.met[ShownDelete] = true
 	if !shown.deletes(c.env, t) {
-		c.w.violate(deletesAreShown, "run %s deletes %s of %s, and its plan was %s", run.ActingOf(ctx).RunID, t.id, t.owner, encodeJSON(shown.views))
+		c.w.violate(deletesAreShown, "run %s deletes %s of %s, and its plan was %s", acting.Of(ctx).RunID, t.id, t.owner, encodeJSON(shown.views))
 	}
 }
 

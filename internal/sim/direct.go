@@ -92,7 +92,7 @@ func (d *direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 		if !ok {
 			return providerError(provider.KindAlreadyExists, "the name is taken")
 		}
-		d.c.tokens["direct "+req.Token] = &request{id: t.id}
+		d.c.tokens["direct "+req.Token] = &cloudRequest{id: t.id}
 		created = t
 		return nil
 	})
@@ -172,7 +172,7 @@ func (d *direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 			props[n] = t.name
 		}
 		d.c.change(ctx, t, props)
-		d.c.tokens["direct "+req.Token] = &request{id: t.id}
+		d.c.tokens["direct "+req.Token] = &cloudRequest{id: t.id}
 		return nil
 	})
 	if err != nil {
@@ -196,7 +196,7 @@ func (d *direct) Delete(ctx context.Context, req provider.Request) (provider.Pro
 			return providerError(provider.KindDependencyViolation, "something uses it")
 		default:
 			d.c.remove(ctx, t)
-			d.c.tokens["direct "+req.Token] = &request{id: t.id}
+			d.c.tokens["direct "+req.Token] = &cloudRequest{id: t.id}
 			return nil
 		}
 	})

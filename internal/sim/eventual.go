@@ -89,7 +89,7 @@ var handlerCodes = map[provider.Kind]string{
 }
 
 // failWith marks the request as failed with e and returns true. If e is nil, it does nothing and returns false.
-func (r *request) failWith(e *provider.Error) bool {
+func (r *cloudRequest) failWith(e *provider.Error) bool {
 	if e != nil {
 		r.code = handlerCodes[e.Kind]
 		r.message = e.Message

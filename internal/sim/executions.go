@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -448,12 +449,12 @@ func (a assets) Publish(_ context.Context, of assembly.Asset, _ asset.Env) (out 
 }
 
 // PublishUpload implements run.UploadPublisher.
-func (a assets) PublishUpload(ctx context.Context, _ run.Request, of assembly.Asset, env asset.Env) (asset.Outcome, error) {
+func (a assets) PublishUpload(ctx context.Context, _ request.Request, of assembly.Asset, env asset.Env) (asset.Outcome, error) {
 	return a.Publish(ctx, of, env)
 }
 
 // JudgeAssets implements run.UploadPublisher. It accepts every asset, because the simulated assets have no content that could differ.
-func (assets) JudgeAssets(_ context.Context, _ run.Request, _ assettrust.Moment, cases []assettrust.Case) ([]assettrust.Verdict, error) {
+func (assets) JudgeAssets(_ context.Context, _ request.Request, _ assettrust.Moment, cases []assettrust.Case) ([]assettrust.Verdict, error) {
 	return make([]assettrust.Verdict, len(cases)), nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -31,7 +32,7 @@ func withFreezes(w *world) func() {
 	return func() {
 		for i := range 2 + w.rng.IntN(3) {
 			if i > 0 && w.rng.IntN(3) == 0 {
-				w.submit(order{command: runlog.CommandRollback, stacks: w.stacks, options: run.Options{WaitForLock: run.MaxWaitForLock}})
+				w.submit(order{command: runlog.CommandRollback, stacks: w.stacks, options: request.Options{WaitForLock: run.MaxWaitForLock}})
 			} else {
 				for range 1 + w.rng.IntN(2) { // A second merge waits for the first.
 					w.mergeThatMayFail()
@@ -72,7 +73,7 @@ func (w *world) mergeThatMayFail() {
 		s.resources[0].text++
 	}
 
-	options := run.Options{WaitForLock: run.MaxWaitForLock, ForceStatefulRecreation: true}
+	options := request.Options{WaitForLock: run.MaxWaitForLock, ForceStatefulRecreation: true}
 	if w.rng.IntN(3) == 0 {
 		w.stacks[w.rng.IntN(len(w.stacks))].breakResource(w.rng)
 		options.NoRollback = w.rng.IntN(3) > 0

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // stack is the model of one stack in the app, from which its templates are generated.
@@ -190,7 +190,7 @@ func (s *stack) clearFailures() {
 // template generates the stack's CloudFormation template from its current resources. It also returns the S3 key for the template.
 func (s *stack) template() ([]byte, string) {
 	if s.customTemplate != nil {
-		return s.customTemplate, run.TemplateKey(digestOf(s.customTemplate))
+		return s.customTemplate, layout.Template.Key(digestOf(s.customTemplate))
 	}
 	resources := map[string]any{}
 	for _, r := range s.resources {
@@ -216,7 +216,7 @@ func (s *stack) template() ([]byte, string) {
 		parameters["In"] = object{"Type": "String"}
 	}
 	body := []byte(encodeJSON(template))
-	return body, run.TemplateKey(digestOf(body))
+	return body, layout.Template.Key(digestOf(body))
 }
 
 func (s *stack) render(r *resource) map[string]any {

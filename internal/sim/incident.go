@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/rollout/callbacktest"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
@@ -185,7 +185,7 @@ func (in *incident) start(command runlog.Command, wait provider.WaitMode) {
 
 	in.waiting = false
 	in.takeCheckpoint()
-	in.submit(order{command: command, stacks: in.stacks, options: run.Options{
+	in.submit(order{command: command, stacks: in.stacks, options: request.Options{
 		Wait: wait, WaitForLock: 300, NoRollback: in.rng.IntN(4) == 0 && in.story == nil, ForceStatefulRecreation: true,
 	}})
 }

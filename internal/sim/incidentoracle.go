@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -141,7 +141,7 @@ func refersTo(text string, t *liveResource) bool { return slices.Contains(string
 
 // checkStart checks the first request of a create or an update.
 func (in *incident) checkStart(ctx context.Context, req provider.Request) {
-	runID := run.ActingOf(ctx).RunID
+	runID := acting.Of(ctx).RunID
 	if req.Undoing || req.Repeat || ctx.Err() != nil {
 		return
 	}
@@ -156,7 +156,7 @@ func (in *incident) checkStart(ctx context.Context, req provider.Request) {
 
 // checkRevert checks an update that the rollback command sends. The journal keeps its segments until that run closes.
 func (in *incident) checkRevert(ctx context.Context, req provider.Request) {
-	runID := run.ActingOf(ctx).RunID
+	runID := acting.Of(ctx).RunID
 	if !req.Undoing || ctx.Err() != nil || in.requestOf(in.requestOf(runID).Root).Command != runlog.CommandRollback {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -61,7 +61,7 @@ func (w *world) watchRunObject(key string, was, body []byte) {
 
 // watchChange checks that a run is allowed to change a resource now. It is called before every create, update and delete.
 func (w *world) watchChange(ctx context.Context) {
-	runID := run.ActingOf(ctx).RunID
+	runID := acting.Of(ctx).RunID
 	w.checkApproved(runID)
 	w.checkServed(runID)
 	w.checkUploadOrder(runID)

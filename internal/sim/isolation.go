@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -28,7 +29,7 @@ func (w *world) watchRead(p *process, c intercept.Call) {
 	if !ok || p.writesBehind {
 		return
 	}
-	if f.prefix == "" && (c.Of == state.DefaultPrefix+"/" || strings.HasSuffix(c.Of, "/exports.json")) {
+	if f.prefix == "" && (c.Of == layout.DefaultPrefix+"/" || strings.HasSuffix(c.Of, "/exports.json")) {
 		w.access.mu.Lock()
 		w.access.searching[p] = true
 		w.access.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -111,7 +112,7 @@ func (w *world) merge(app *stack) string {
 // deployDetached submits a deploy, and returns when the control plane has admitted it. It returns "" if that takes too long.
 func (w *world) deployDetached(caller string, stacks []*stack) string {
 	w.commands++
-	options := run.Options{WaitForLock: run.MaxWaitForLock, ForceStatefulRecreation: true}
+	options := request.Options{WaitForLock: run.MaxWaitForLock, ForceStatefulRecreation: true}
 	runID := w.submit(order{command: runlog.CommandDeploy, stacks: stacks, options: options, caller: caller})
 
 	for pause := 10 * time.Millisecond; pause < time.Minute; pause *= 2 {

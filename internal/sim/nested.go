@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"path"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -55,7 +55,7 @@ func (w *world) mutateNested() {
 }
 
 // nestedTemplates writes the templates of the stacks that are nested in s to the object store. It returns their object keys by logical ID.
-func (w *world) nestedTemplates(s *stack) map[string]run.NestedTemplate {
+func (w *world) nestedTemplates(s *stack) map[string]request.Nested {
 	if s.child == nil {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (w *world) nestedTemplates(s *stack) map[string]run.NestedTemplate {
 	if _, err := w.objects.Put(context.Background(), key, body, objectstore.Condition{}); err != nil {
 		panic(err) // the in-memory store never fails
 	}
-	return map[string]run.NestedTemplate{"Kid": {TemplateKey: key, Nested: w.nestedTemplates(s.child)}}
+	return map[string]request.Nested{"Kid": {TemplateKey: key, Nested: w.nestedTemplates(s.child)}}
 }
 
 // renderChild adds the nested stack to a template. The nested stack gets the first resource's ID as a parameter. Another resource reads

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -56,7 +56,7 @@ type functionKey struct{}
 
 // watchExisting checks an update or a delete.
 func (w *world) watchExisting(ctx context.Context, t *liveResource) {
-	runID := run.ActingOf(ctx).RunID
+	runID := acting.Of(ctx).RunID
 	if w.unlocked[runID] && ctx.Value(functionKey{}) == janitor {
 		w.violate("a recovery that has lost its lock changes no existing resource", "the recovery of run %s changes %s", runID, t.id)
 	}

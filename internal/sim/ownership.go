@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -35,11 +36,11 @@ func parseKey(key string) (stackFile, bool) {
 	f := stackFile{key: key}
 	rest, ok := strings.CutPrefix(key, "slipway/stacks/")
 	if !ok {
-		if rest, ok = strings.CutPrefix(strings.TrimPrefix(key, "slipway/prefixes/"), state.DefaultPrefix+"/"); !ok {
+		if rest, ok = strings.CutPrefix(strings.TrimPrefix(key, "slipway/prefixes/"), layout.DefaultPrefix+"/"); !ok {
 			return f, false
 		}
 	}
-	if below, ok := strings.CutPrefix(rest, state.AccountsFolder+"/"); ok {
+	if below, ok := strings.CutPrefix(rest, layout.AccountsFolder+"/"); ok {
 		f.prefix, rest, _ = strings.Cut(below, "/")
 		rest = strings.TrimPrefix(rest, "stacks/")
 	}

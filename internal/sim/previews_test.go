@@ -13,10 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -55,7 +57,7 @@ func withPreviews(w *world) func() {
 	previews := ordinary
 	previews.Previews = &admission.Previews{MaxLife: "1d", MaxCount: 1}
 	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{ordinary, previews}})
-	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
+	must(w.objects.Put(context.Background(), layout.PolicyKey, []byte(policy), objectstore.Condition{}))
 	return h.play
 }
 
@@ -112,7 +114,7 @@ func (h *previewHistory) edit() {
 
 func (h *previewHistory) deploy(stacks []*stack) {
 	h.restartCLI()
-	id := h.submit(order{command: runlog.CommandDeploy, stacks: stacks, options: run.Options{
+	id := h.submit(order{command: runlog.CommandDeploy, stacks: stacks, options: request.Options{
 		Group:      stackgroup.Spec{Name: "pr", Preview: true, Seconds: int64(previewTTL.Seconds())},
 		NoRollback: h.rng.IntN(3) == 0, WaitForLock: h.rng.IntN(2) * 600, ForceStatefulRecreation: true, AllowHandlerChange: true,
 	}})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -253,7 +254,7 @@ func (w *world) begin(r *racer, o *rollouts.Order) {
 // deployHotfix deploys a version without a rollout.
 func (w *world) deployHotfix(app *stack) {
 	w.restartCLI()
-	options := run.Options{ForceStatefulRecreation: true, AllowHandlerChange: true, WaitForLock: 600 * w.rng.IntN(4), NoRollback: w.rng.IntN(4) == 0}
+	options := request.Options{ForceStatefulRecreation: true, AllowHandlerChange: true, WaitForLock: 600 * w.rng.IntN(4), NoRollback: w.rng.IntN(4) == 0}
 	w.submit(order{command: runlog.CommandDeploy, stacks: []*stack{app}, options: options})
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -150,11 +150,11 @@ func (w *world) checkRaceWrite(ctx context.Context) {
 		return
 	}
 	w.access.mu.Lock()
-	runID := w.access.requests[run.ActingOf(ctx).RunID].Root
+	runID := w.access.requests[acting.Of(ctx).RunID].Root
 	w.access.mu.Unlock()
 	d, known := w.race.deployments[runID]
 	if !known {
-		w.violate(keepsNewerWork, "run %q changes a resource, and nobody has requested it", run.ActingOf(ctx).RunID)
+		w.violate(keepsNewerWork, "run %q changes a resource, and nobody has requested it", acting.Of(ctx).RunID)
 		return
 	}
 	w.race.writes = append(w.race.writes, cloudWrite{runID: runID, before: w.clouds[home].describe()})

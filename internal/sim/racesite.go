@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	rollouts "github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -28,7 +28,7 @@ func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
 	return err
 }
 
-func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work durable.Work, runID string) (run.Request, error) {
+func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work durable.Work, runID string) (request.Request, error) {
 	w := s.pl.w
 	w.noteRequest(w.race.racer(o.ID), work, runID)
 	return s.request(ctx, []*stack{w.race.racer(work.Version).app}, work, runID)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -150,7 +150,7 @@ func (h *replacedStore) checkOriginal(original *liveResource) {
 func (h *replacedStore) deploy(noRollback bool) string {
 	h.commands++
 	h.restartForChange()
-	return h.submit(order{command: runlog.CommandDeploy, stacks: h.stacks, options: run.Options{
+	return h.submit(order{command: runlog.CommandDeploy, stacks: h.stacks, options: request.Options{
 		NoRollback: noRollback, WaitForLock: 300, ForceStatefulRecreation: true,
 	}})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
@@ -50,15 +51,15 @@ func (s site) Wake(ctx context.Context, token string) error {
 	return s.p.call(writes, "rollouts.Wake", token, storeFaults, func() error { return s.InProcess.Wake(ctx, token) })
 }
 
-func (s site) Request(ctx context.Context, _ *rollouts.Order, work durable.Work, runID string) (run.Request, error) {
+func (s site) Request(ctx context.Context, _ *rollouts.Order, work durable.Work, runID string) (request.Request, error) {
 	return s.request(ctx, s.pl.w.stacks, work, runID)
 }
 
 // request builds the request for a run that a rollout step needs, such as a plan or a deploy. app holds the stacks of one app version.
-func (s site) request(ctx context.Context, app []*stack, work durable.Work, runID string) (run.Request, error) {
+func (s site) request(ctx context.Context, app []*stack, work durable.Work, runID string) (request.Request, error) {
 	w := s.pl.w
-	req := run.Request{
-		Version: run.RequestVersion, RunID: runID, Command: work.Command, Of: work.Of, Caller: work.Caller, Region: region, Options: work.Options,
+	req := request.Request{
+		Version: request.Version, RunID: runID, Command: work.Command, Of: work.Of, Caller: work.Caller, Region: region, Options: work.Options,
 		CreatedAt: s.p.Now(), Audit: &runlog.Audit{},
 	}
 	for _, t := range work.Targets {
@@ -67,7 +68,7 @@ func (s site) request(ctx context.Context, app []*stack, work durable.Work, runI
 		if _, err := w.objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
 			return req, err
 		}
-		req.Stacks = append(req.Stacks, run.StackRequest{
+		req.Stacks = append(req.Stacks, request.Stack{
 			StackRef: t.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of), DependsOn: of.dependsOn,
 		})
 	}

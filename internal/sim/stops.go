@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -96,17 +96,17 @@ func (in *incident) isByPerson(h runlog.Header) bool {
 
 // noteFailure starts a stopwatch if a provider has rejected a request for good, in a deploy that rolls back.
 func (in *incident) noteFailure(ctx context.Context, req provider.Request, err error) {
-	of := in.requestOf(run.ActingOf(ctx).RunID)
+	of := in.requestOf(acting.Of(ctx).RunID)
 	key := family(of.Root, req.Stack)
 	rejected := provider.KindOf(err) == provider.KindInvalid && isBad(req.Properties, req.Type)
-	if rejected && !req.Undoing && !of.Options.NoRollback && !in.plansNoRollback(run.ActingOf(ctx).RunID) {
+	if rejected && !req.Undoing && !of.Options.NoRollback && !in.plansNoRollback(acting.Of(ctx).RunID) {
 		in.stops.failures[key] = &stopwatch{reason: stoppedByFailure, since: in.s.time()}
 	}
 }
 
 // checkPoll checks that a stopping run does not go on waiting for a workload. The rollback after a failure waits as usual.
 func (in *incident) checkPoll(ctx context.Context, req provider.Request) {
-	runID := run.ActingOf(ctx).RunID
+	runID := acting.Of(ctx).RunID
 	watch := in.stops.runs[runID]
 	if watch == nil && !req.Undoing {
 		watch = in.stops.failures[family(in.requestOf(runID).Root, req.Stack)]

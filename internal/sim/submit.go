@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -20,7 +21,7 @@ import (
 type order struct {
 	command, of runlog.Command
 	stacks      []*stack
-	options     run.Options
+	options     request.Options
 	// planRun is the ID of the run that created the plan which this command must follow.
 	planRun string
 	// shown is that plan, as it was shown to the user.

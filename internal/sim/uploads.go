@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/wiring"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -39,7 +40,7 @@ func (w *world) putPolicy() {
 	}
 
 	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule, unreviewed}, Freezes: w.freezes.entries()})
-	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
+	must(w.objects.Put(context.Background(), layout.PolicyKey, []byte(policy), objectstore.Condition{}))
 }
 
 // submissionOf builds the request that a user would upload in order to run a command, such as a deploy. If the command needs a cloud
@@ -69,7 +70,7 @@ func (w *world) submissionOf(caller, id string, o order) admission.Submission {
 // upload stores a user's request (a submission) in the fake uploads bucket. It then starts the Step Functions execution that processes the
 // request, and reports whether that has started.
 func (w *world) upload(p *process, caller string, sub admission.Submission) bool {
-	x := execution.Upload{RunID: sub.RunID, Command: sub.Command, Upload: run.UploadRef{Key: admission.SubmissionKey(caller, sub.RunID)}}
+	x := execution.Upload{RunID: sub.RunID, Command: sub.Command, Upload: execution.UploadRef{Key: admission.SubmissionKey(caller, sub.RunID)}}
 	w.uploads.Store(x.Upload.Key, must(sub.Encode()))
 	return p.run(func() error {
 		return stepFunctions{w.executionHost, p}.Start(context.Background(), x.Name(), must(x.Input()))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -162,12 +162,12 @@ func (d *workload) deadline() time.Time { return d.c.w.s.time().Add(workloadTime
 // restart records a write, after which a workload has to stabilize again.
 func (d *workload) restart(ctx context.Context, req provider.Request, t *liveResource) {
 	w := d.c.w
-	d.c.tokens["direct "+req.Token] = &request{id: t.id}
+	d.c.tokens["direct "+req.Token] = &cloudRequest{id: t.id}
 
 	bad := strings.Contains(textOf(t.typ, t.props), hangMark) || (req.Undoing && w.incident.revertsHang)
 	t.health.earlier = t.health.running(w.s.time())
 	t.health.text = textOf(t.typ, t.props)
-	t.health.writtenBy = w.incident.requestOf(run.ActingOf(ctx).RunID).Root
+	t.health.writtenBy = w.incident.requestOf(acting.Of(ctx).RunID).Root
 	t.health.writtenAt = w.s.time()
 	t.health.unfinished = true
 	t.health.crashing = bad && t.typ != streamType

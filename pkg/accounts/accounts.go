@@ -15,7 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
 	"github.com/slipway-cdk/slipway/pkg/providers/custom"
@@ -25,7 +25,7 @@ import (
 // Accounts creates the AWS clients for a stack's account and region. It caches the Cloud Control clients and the role sessions, so the
 // invocations of a Lambda function share them. It is safe for concurrent use.
 //
-// Credentials are chosen for each request. The request's context names the stack and its IAM role (see run.Acting):
+// Credentials are chosen for each request. The request's context names the stack and its IAM role (see acting.Acting):
 //   - A stack that has a role uses that role.
 //   - A stack without a role uses the process's credentials if it is in the process's account.
 //   - Any other stack uses its account's entry in Profiles or Roles. Without an entry, requests fail with a RoleError.
@@ -53,7 +53,7 @@ type Accounts struct {
 	roles *sessions
 }
 
-var _ run.Roles = (*Accounts)(nil)
+var _ acting.Roles = (*Accounts)(nil)
 
 type place struct{ account, region string }
 
@@ -79,10 +79,10 @@ func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 	if to.Account == "" || !a.Direct {
 		return ctx
 	}
-	acting := run.ActingOf(ctx)
-	acting.Stack.Account = to.Account
-	acting.Role = run.Role{ARN: to.Role}
-	return run.WithActing(ctx, acting)
+	actor := acting.Of(ctx)
+	actor.Stack.Account = to.Account
+	actor.Role = acting.Role{ARN: to.Role}
+	return acting.With(ctx, actor)
 }
 
 // Secrets returns the secret.Source that resolves dynamic references, such as {{resolve:secretsmanager:...}}, by calling AWS.

@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/s3upload"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/activity"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
@@ -30,7 +30,7 @@ import (
 const checkTTL = time.Minute
 
 // AssetStorage checks the S3 buckets and ECR repositories that receive assets, and stores files in S3. A bucket may be in any region, but
-// must belong to the account that the context names (see run.Acting). If the context names none, it must belong to the process's own
+// must belong to the account that the context names (see acting.Acting). If the context names none, it must belong to the process's own
 // account. The owner is checked because anyone can guess the name of a CDK asset bucket and create it first.
 type AssetStorage struct {
 	// Notes is the directory that records incomplete uploads, so that a later process can resume them. It is "" in a Lambda function.
@@ -60,7 +60,7 @@ type ownedBucket struct{ bucket, owner string }
 
 // owner returns the expected owner of the asset buckets for the stack in ctx.
 func (b *AssetStorage) owner(ctx context.Context) string {
-	return cmp.Or(asset.ForeignOf(ctx).Account, run.ActingOf(ctx).Stack.Account, b.aws.Own)
+	return cmp.Or(asset.ForeignOf(ctx).Account, acting.Of(ctx).Stack.Account, b.aws.Own)
 }
 
 var (
@@ -113,7 +113,7 @@ func (b *AssetStorage) findRepository(ctx context.Context, t asset.Target) error
 // missing returns the error for a bucket or repository that does not exist. The error says how to create it, which differs between
 // Slipway's asset storage and the CDK's. Slipway's storage is used only for assets that go to the stack's own account and region.
 func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
-	stack := run.ActingOf(ctx).Stack
+	stack := acting.Of(ctx).Stack
 	redirected := b.ownStorage && t.Account == b.aws.Own && t.Account == stack.Account && t.Region == stack.Region
 	return &asset.MissingTargetError{Target: t, Next: assetstore.HowToCreate(t, redirected)}
 }
@@ -162,7 +162,7 @@ func (b *AssetStorage) client(ctx context.Context, at ownedBucket) (*sdk.Client,
 	if ok {
 		return client, nil
 	}
-	region := cmp.Or(run.ActingOf(ctx).Stack.Region, b.aws.Base.Region)
+	region := cmp.Or(acting.Of(ctx).Stack.Region, b.aws.Base.Region)
 	if m := regionInName().FindStringSubmatch(at.bucket); m != nil {
 		region = m[1]
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 )
 
 // registries logs in to the ECR registries of the stacks' accounts. A password is valid for twelve hours, and is cached by role, account
@@ -30,7 +30,7 @@ type registries struct {
 }
 
 type registryUser struct {
-	role            run.Role
+	role            acting.Role
 	account, region string
 }
 
@@ -56,7 +56,7 @@ func (r *registries) find(ctx context.Context, at image.Place) (name.Repository,
 }
 
 func (r *registries) login(ctx context.Context, at image.Place) (registryLogin, error) {
-	key := registryUser{run.ActingOf(r.aws.withDestinationRole(ctx)).Role, at.Account, at.Region}
+	key := registryUser{acting.Of(r.aws.withDestinationRole(ctx)).Role, at.Account, at.Region}
 	r.mu.Lock()
 	have, ok := r.logins[key]
 	r.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
@@ -20,7 +20,7 @@ type macros struct {
 // expander returns the object that expands CloudFormation macros for the stack that ctx names. Its CloudFormation client is created on
 // demand, because few stacks have macros.
 func (m macros) expander(ctx context.Context) *macro.Expander {
-	acting := run.ActingOf(ctx)
+	acting := acting.Of(ctx)
 	e := &macro.Expander{
 		CloudFormation: cloudformation.NewFromConfig(m.aws.Config(acting.Stack.Account, acting.Stack.Region)),
 		Templates:      m.templates, Clock: m.clock,

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -66,8 +67,8 @@ func macrosWorld() (run.Macros, *fakeCloudFormation) {
 
 func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) {
 	m, f := macrosWorld()
-	ctx := run.WithActing(t.Context(), run.Acting{
-		RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}, Role: run.ActingOf(acting(t.Context(), "run-1", "Web")).Role,
+	ctx := acting.With(t.Context(), acting.Acting{
+		RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}, Role: acting.Of(actingFor(t.Context(), "run-1", "Web")).Role,
 	})
 	h := macro.NewHandle("id", 1, time.Unix(1e9, 0))
 	req := macro.Request{Stack: "Web", Key: "slipway/templates/x.json", Body: []byte(`{"Transform": "M", "Description": "` + strings.Repeat("x", macro.MaxInline) + `"}`)}
@@ -101,12 +102,12 @@ func TestADeniedMacroSuggestsARoleIfTheStackHasNone(t *testing.T) {
 	f.denies = true
 	req := macro.Request{Stack: "Web", Body: []byte(`{"Transform": "M"}`)}
 	h := macro.NewHandle("id", 1, time.Unix(1e9, 0))
-	own := run.WithActing(t.Context(), run.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}})
+	own := acting.With(t.Context(), acting.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}})
 	_, err := m.Poll(own, req, h)
 	if ds := diag.From(err); len(ds) != 1 || ds[0].Next != ownRoleMacros || f.calls[0].Get("signer") != "AKID" {
 		t.Errorf("got error %v, want the advice %q after a request signed by AKID", err, ownRoleMacros)
 	}
-	_, err = m.Start(acting(t.Context(), "run-1", "Web"), req, h)
+	_, err = m.Start(actingFor(t.Context(), "run-1", "Web"), req, h)
 	if ds := diag.From(err); len(ds) != 1 || ds[0].Next == ownRoleMacros || !strings.Contains(ds[0].Next, "cloudformation:CreateChangeSet") {
 		t.Errorf("got error %v, want advice that names cloudformation:CreateChangeSet", err)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -21,7 +21,7 @@ var _ cfn.Connector = macros{}
 // CloudFormation returns the CloudFormation client that migrates a stack to or from CloudFormation. The client uses the stack's role. The
 // method implements cfn.Connector.
 func (m macros) CloudFormation(ctx context.Context, keep func(context.Context, []byte) (string, error)) cfn.Service {
-	at := run.ActingOf(ctx).Stack
+	at := acting.Of(ctx).Stack
 	cfg := m.aws.Config(at.Account, at.Region)
 	return cfnclient.Client{
 		API: cloudformation.NewFromConfig(cfg), S3: s3store.NewClient(cfg, at.Region), Account: at.Account,

@@ -7,7 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
@@ -18,7 +18,7 @@ type roleAssumer struct{ client *sts.Client }
 // AssumeRole implements stscreds.AssumeRoleAPIClient.
 func (r roleAssumer) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, opts ...func(*sts.Options)) (*sts.AssumeRoleOutput, error) {
 	out, err := r.client.AssumeRole(ctx, in, opts...)
-	region := run.ActingOf(ctx).Stack.Region
+	region := acting.Of(ctx).Stack.Region
 	denied := awscall.Denied(err) || awscall.Code(err) == "RegionDisabledException"
 	if !denied || !partition.IsOptIn(r.client.Options().Region) || partition.IsOptIn(region) {
 		return out, err

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/grants"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -23,11 +23,11 @@ import (
 // MissingPermissions checks the required permissions against the policies and the permissions boundary of the role that deploys the stack
 // in ctx.
 func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.Diagnostics {
-	at := run.ActingOf(ctx).Stack
+	at := acting.Of(ctx).Stack
 	name, role, err := f.deployingRole(ctx, at)
 	var missing diag.Diagnostics
 	if err == nil {
-		session := grants.Session{Role: run.ActingOf(ctx).Role.ARN, Account: at.Account, Region: at.Region}
+		session := grants.Session{Role: acting.Of(ctx).Role.ARN, Account: at.Account, Region: at.Region}
 		missing, err = grants.Missing(role.Grants, session, name, at.Name, needs)
 	}
 	if err == nil {
@@ -44,7 +44,7 @@ func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.D
 // if that call fails and the stack is in the user's account, it tries again with the user's credentials.
 func (f facts) deployingRole(ctx context.Context, at runlog.StackRef) (name string, role attached.Role, _ error) {
 	cfg := f.aws.Config(at.Account, at.Region)
-	if name = physical.Last(run.ActingOf(ctx).Role.ARN); name == "" {
+	if name = physical.Last(acting.Of(ctx).Role.ARN); name == "" {
 		identity, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 		if err != nil {
 			return "", role, err

@@ -15,7 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/cdktrust"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
@@ -38,7 +38,7 @@ func (e notAssumed) Error() string { return string(e) }
 // credentials that deploy the stack. On a control plane, those credentials must come from the stack's execution role, and not from the
 // Lambda function's own role. Otherwise anyone who can upload an assembly could pick any role that trusts the Lambda function.
 func (f facts) configForRole(ctx context.Context, account, role, region string) (aws.Config, error) {
-	acting := run.ActingOf(ctx)
+	acting := acting.Of(ctx)
 	if role == "" {
 		return f.aws.Config(account, region), nil
 	}
@@ -66,7 +66,7 @@ func (f facts) configForRole(ctx context.Context, account, role, region string) 
 }
 
 // assume assumes a role with the credentials that acting has in an account.
-func (f facts) assume(ctx context.Context, acting run.Acting, account, role, region string) (aws.Config, error) {
+func (f facts) assume(ctx context.Context, acting acting.Acting, account, role, region string) (aws.Config, error) {
 	cfg := f.aws.configAs(acting, account, region)
 	cfg.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), role, func(o *stscreds.AssumeRoleOptions) {
 		o.RoleSessionName = "slipway-" + acting.RunID
@@ -83,9 +83,9 @@ func (f facts) inPlaceOf(ctx context.Context, account, role, region string) (_ a
 	if err != nil {
 		return aws.Config{}, false, err
 	}
-	acting := run.ActingOf(ctx)
-	acting.Role = run.Role{}
-	cfg := f.aws.configAs(acting, of.AccountID, region)
+	actor := acting.Of(ctx)
+	actor.Role = acting.Role{}
+	cfg := f.aws.configAs(actor, of.AccountID, region)
 	out, err := iam.NewFromConfig(cfg).GetRole(ctx, &iam.GetRoleInput{RoleName: new(physical.Last(role))})
 	if err != nil || out.Role == nil {
 		return cfg, false, err
@@ -98,14 +98,14 @@ func (f facts) inPlaceOf(ctx context.Context, account, role, region string) (_ a
 	if err := json.Unmarshal([]byte(text), &policy); err != nil {
 		return cfg, false, err
 	}
-	return cfg, cdktrust.Trusts(policy, account, acting.Stack.Region), nil
+	return cfg, cdktrust.Trusts(policy, account, actor.Stack.Region), nil
 }
 
 // configAs is like Config, but its requests are made on behalf of acting, whatever their context says.
-func (a *Accounts) configAs(acting run.Acting, account, region string) aws.Config {
+func (a *Accounts) configAs(actor acting.Acting, account, region string) aws.Config {
 	cfg := a.Config(account, region)
 	cfg.Credentials = aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
-		return a.credentials(run.WithActing(ctx, acting), account)
+		return a.credentials(acting.With(ctx, actor), account)
 	})
 	return cfg
 }

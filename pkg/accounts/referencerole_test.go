@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -67,9 +67,9 @@ func TestTheCredentialsThatReadAnOutputOfAnotherAccount(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := referenceRoles(t, c.direct)
-			ctx := run.WithActing(t.Context(), run.Acting{
+			ctx := acting.With(t.Context(), acting.Acting{
 				RunID: "run", Stack: runlog.StackRef{Account: c.account, Region: c.region, Name: "Web"},
-				Role: run.Role{ARN: "arn:aws:iam::" + c.account + ":role/execution", SourceIdentity: "ann"},
+				Role: acting.Role{ARN: "arn:aws:iam::" + c.account + ":role/execution", SourceIdentity: "ann"},
 			})
 			role := "arn:aws:iam::" + producerAccount + ":role/" + c.role
 			if denied, err := f.AssumeRole(ctx, c.account, role, "eu-west-1"); err != nil || (denied == "") != (c.want != "") {

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -72,7 +72,7 @@ func ownBucketOf(t asset.Target) (_ asset.Target, ok bool) {
 // once registers the state bucket, unless the run in ctx has already tried that. A later run writes the registration again, in case
 // somebody has deleted it.
 func (r *Registrar) once(ctx context.Context, in asset.Target) diag.Diagnostics {
-	acting := run.ActingOf(ctx)
+	acting := acting.Of(ctx)
 	key := attempt{in: in, role: acting.Role.ARN, destinationRole: asset.ForeignOf(ctx).Role}
 	if last, _ := r.lastRun.Swap(key, acting.RunID); last == acting.RunID {
 		return nil

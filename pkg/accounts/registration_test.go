@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 )
 
 const (
@@ -75,7 +75,7 @@ func TestWhereADeployRegistersItsStateBucket(t *testing.T) {
 			r := &Registrar{Storage: NewAssetStorage(got.accounts(), true), StateBucket: func(context.Context) (string, error) { return "state", nil }}
 			a := request.Asset{Asset: assembly.Asset{Destinations: []assembly.Destination{c.to}}}
 			for _, id := range []string{"first", "first", "second"} {
-				ctx := run.WithActing(t.Context(), run.Acting{RunID: id})
+				ctx := acting.With(t.Context(), acting.Acting{RunID: id})
 				if warnings := r.Register(ctx, a, asset.Env{Account: c.account, Region: "eu-west-1"}); len(warnings) > 0 {
 					t.Fatal(warnings)
 				}

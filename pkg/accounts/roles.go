@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts/types"
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/backoff"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -120,9 +120,9 @@ type sessions struct {
 	direct bool
 
 	mu     sync.Mutex
-	cached map[run.Acting]*session
+	cached map[acting.Acting]*session
 	// order lists the keys of the cached sessions, oldest first.
-	order []run.Acting
+	order []acting.Acting
 }
 
 type session struct {
@@ -134,7 +134,7 @@ type session struct {
 }
 
 // retrieve returns credentials for the role that the argument a names, in a session for a's stack and run.
-func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials, error) {
+func (s *sessions) retrieve(ctx context.Context, a acting.Acting) (aws.Credentials, error) {
 	c, err := s.session(a).retrieve(ctx, s.clock)
 	if isDenied(err) {
 		return c, &RoleError{Direct: s.direct, Role: a.Role.ARN, Account: a.Stack.Account, ExternalID: a.Role.ExternalID != "", SourceIdentity: a.Role.SourceIdentity != "", Err: err}
@@ -145,14 +145,14 @@ func (s *sessions) retrieve(ctx context.Context, a run.Acting) (aws.Credentials,
 	return c, nil
 }
 
-func (s *sessions) session(a run.Acting) *session {
+func (s *sessions) session(a acting.Acting) *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if kept, ok := s.cached[a]; ok {
 		return kept
 	}
 	if s.cached == nil {
-		s.cached = map[run.Acting]*session{}
+		s.cached = map[acting.Acting]*session{}
 	}
 	if len(s.order) == maxSessions {
 		delete(s.cached, s.order[0])
@@ -236,7 +236,7 @@ func (o optionalTags) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, o
 	return o.client.AssumeRole(ctx, &untagged, opts...)
 }
 
-// Check implements run.Roles. It tries to get credentials for the stack that ctx names. It returns a diagnostic if the stack's IAM role or
+// Check implements acting.Roles. It tries to get credentials for the stack that ctx names. It returns a diagnostic if the stack's IAM role or
 // AWS profile can't be used.
 func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic, error) {
 	_, err := a.credentials(ctx, account)
@@ -256,7 +256,7 @@ func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic,
 // credentials returns the credentials for an account. If the stack in ctx has a role, that role is used. Otherwise the process uses its
 // own credentials for its own account, and the configured profile or role for any other account.
 func (a *Accounts) credentials(ctx context.Context, account string) (aws.Credentials, error) {
-	acting := run.ActingOf(ctx)
+	acting := acting.Of(ctx)
 	if acting.Role.ARN == "" && account != a.Own {
 		if profile := a.Profiles[account]; profile != nil {
 			return profile.retrieve(ctx, account)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -80,10 +80,10 @@ func rolesWorld(denials int) (*Accounts, *tokenService) {
 	}}, s
 }
 
-func acting(ctx context.Context, runID, stack string) context.Context {
-	return run.WithActing(ctx, run.Acting{
+func actingFor(ctx context.Context, runID, stack string) context.Context {
+	return acting.With(ctx, acting.Acting{
 		RunID: runID, Stack: runlog.StackRef{Account: otherAccount, Region: "eu-west-1", Name: stack},
-		Role: run.Role{ARN: "arn:aws:iam::" + otherAccount + ":role/deployers/slipway-execution-web", ExternalID: "acme-7"},
+		Role: acting.Role{ARN: "arn:aws:iam::" + otherAccount + ":role/deployers/slipway-execution-web", ExternalID: "acme-7"},
 	})
 }
 
@@ -94,7 +94,7 @@ func get(ctx context.Context, a *Accounts, account string) error {
 
 func TestRequestsForAStackUseItsRole(t *testing.T) {
 	a, s := rolesWorld(0)
-	web, api := acting(t.Context(), "run-1", "Web"), acting(t.Context(), "run-1", "Api")
+	web, api := actingFor(t.Context(), "run-1", "Web"), actingFor(t.Context(), "run-1", "Api")
 	for _, ctx := range []context.Context{web, web, api, web} {
 		if err := get(ctx, a, otherAccount); err != nil {
 			t.Fatal(err)
@@ -119,14 +119,14 @@ func TestRequestsForAStackUseItsRole(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, got, want)
 		}
 	}
-	if err := get(acting(t.Context(), "run-2", "Web"), a, otherAccount); err != nil || len(s.requests) != 3 {
+	if err := get(actingFor(t.Context(), "run-2", "Web"), a, otherAccount); err != nil || len(s.requests) != 3 {
 		t.Errorf("another run has not its own session: %v", err)
 	}
 }
 
 func TestANestedStackIsTaggedWithTheOutermostStack(t *testing.T) {
 	a, s := rolesWorld(0)
-	if err := get(acting(t.Context(), "run-1", "Web~Inner~Deep"), a, otherAccount); err != nil {
+	if err := get(actingFor(t.Context(), "run-1", "Web~Inner~Deep"), a, otherAccount); err != nil {
 		t.Fatal(err)
 	}
 	if got := s.requests[0].Get("Tags.member.1.Value"); got != "Web" {
@@ -136,16 +136,16 @@ func TestANestedStackIsTaggedWithTheOutermostStack(t *testing.T) {
 
 func TestASessionIsAssumedAgainBeforeItEnds(t *testing.T) {
 	a, s := rolesWorld(0)
-	ctx := acting(t.Context(), "run-1", "Web")
+	ctx := actingFor(t.Context(), "run-1", "Web")
 	if err := get(ctx, a, otherAccount); err != nil {
 		t.Fatal(err)
 	}
-	a.roles.session(run.ActingOf(ctx)).cache.Invalidate()
+	a.roles.session(acting.Of(ctx)).cache.Invalidate()
 	if err := get(ctx, a, otherAccount); err != nil || s.signers[1] != "ASIA2" {
 		t.Errorf("%v: the second call was signed by %s", err, s.signers[1])
 	}
 	for i := range maxSessions + 5 {
-		a.roles.session(run.ActingOf(acting(t.Context(), fmt.Sprint("run-", i+10), "Web")))
+		a.roles.session(acting.Of(actingFor(t.Context(), fmt.Sprint("run-", i+10), "Web")))
 	}
 	if len(a.roles.cached) != maxSessions || len(a.roles.order) != maxSessions {
 		t.Errorf("%d sessions are kept", len(a.roles.cached))
@@ -155,7 +155,7 @@ func TestASessionIsAssumedAgainBeforeItEnds(t *testing.T) {
 func TestARoleThatIsNewIsWaitedFor(t *testing.T) {
 	a, s := rolesWorld(3)
 	began := s.clock.Now()
-	if err := get(acting(t.Context(), "run-1", "Web"), a, otherAccount); err != nil {
+	if err := get(actingFor(t.Context(), "run-1", "Web"), a, otherAccount); err != nil {
 		t.Fatal(err)
 	}
 	if waited := s.clock.Now().Sub(began); waited != 7*time.Second || s.signers[0] != "ASIA4" {
@@ -165,7 +165,7 @@ func TestARoleThatIsNewIsWaitedFor(t *testing.T) {
 
 func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 	a, s := rolesWorld(1000)
-	ctx := acting(t.Context(), "run-1", "Web")
+	ctx := actingFor(t.Context(), "run-1", "Web")
 	p, _, err := a.Providers(s.clock, nil).For("AWS::Athena::WorkGroup", "", nil)
 	if err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestAMissingOrForeignRoleIsReportedWithoutCallingSTS(t *testing.T) {
 	if problem, err := a.Check(t.Context(), a.Own); problem != nil || err != nil {
 		t.Errorf("Check = %v, %v; want no problem in the process's own account", problem, err)
 	}
-	for name, ctx := range map[string]context.Context{"no role": t.Context(), "a role of another account": acting(t.Context(), "run-1", "Web")} {
+	for name, ctx := range map[string]context.Context{"no role": t.Context(), "a role of another account": actingFor(t.Context(), "run-1", "Web")} {
 		problem, err := a.Check(ctx, "333333333333")
 		if err != nil || problem == nil || !strings.Contains(problem.Detail, "333333333333") || !strings.Contains(problem.Next, "333333333333") {
 			t.Errorf("%s: Check = %+v, %v; want a diagnostic whose detail and next step name the account", name, problem, err)
@@ -220,8 +220,8 @@ func TestRoleErrorsInDirectModeDoNotMentionAControlPlane(t *testing.T) {
 		ctx     context.Context
 		account string
 	}{
-		"no role": {t.Context(), otherAccount}, "a role of another account": {acting(t.Context(), "run-1", "Web"), "333333333333"},
-		"a role that is denied": {acting(t.Context(), "run-1", "Web"), otherAccount},
+		"no role": {t.Context(), otherAccount}, "a role of another account": {actingFor(t.Context(), "run-1", "Web"), "333333333333"},
+		"a role that is denied": {actingFor(t.Context(), "run-1", "Web"), otherAccount},
 	} {
 		problem, err := a.Check(c.ctx, c.account)
 		if err != nil || problem == nil || strings.Contains(problem.Detail+problem.Next, "control plane") {
@@ -236,7 +236,7 @@ func TestAFailureOfSTSIsNotADenial(t *testing.T) {
 		body := strings.NewReader(`<ErrorResponse><Error><Code>InternalFailure</Code></Error></ErrorResponse>`)
 		return &http.Response{StatusCode: http.StatusInternalServerError, Body: io.NopCloser(body)}, nil
 	})
-	problem, err := a.Check(acting(t.Context(), "run-1", "Web"), otherAccount)
+	problem, err := a.Check(actingFor(t.Context(), "run-1", "Web"), otherAccount)
 	var denied *RoleError
 	if err == nil || problem != nil || errors.As(err, &denied) || !strings.Contains(err.Error(), "slipway-execution-web") {
 		t.Errorf("Check = %+v, %v; want only an error that names the role and is not a RoleError", problem, err)
@@ -245,7 +245,7 @@ func TestAFailureOfSTSIsNotADenial(t *testing.T) {
 
 func TestAssetsGoToTheStacksAccountUnderItsRole(t *testing.T) {
 	a, s := rolesWorld(0)
-	ctx := acting(t.Context(), "run-1", "Web")
+	ctx := actingFor(t.Context(), "run-1", "Web")
 	there, err := a.AssetBuckets().Exists(ctx, "cdk-hnb659fds-assets-"+otherAccount+"-eu-west-1", "key.zip")
 	// There is one request for the bucket and one for the object.
 	if err != nil || !there || len(s.requests) != 1 || strings.Join(s.signers, " ") != "ASIA1 ASIA1" || strings.Join(s.owners, " ") != otherAccount+" "+otherAccount {
@@ -258,7 +258,7 @@ func TestAnAssetGoesToAnotherAccountUnderTheRoleThatItNames(t *testing.T) {
 		{ID: "own", Bucket: "mine", Key: "code", AssumeRoleARN: "arn:${AWS::Partition}:iam::${AWS::AccountId}:role/publish"},
 		{ID: "other", Bucket: "theirs", Key: "code", AssumeRoleARN: "arn:aws:iam::" + otherAccount + ":role/publish"},
 	}}
-	ctx := run.WithActing(t.Context(), run.Acting{RunID: "run", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}})
+	ctx := acting.With(t.Context(), acting.Acting{RunID: "run", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}})
 	publish := func(direct bool) (*tokenService, error) {
 		accounts, s := rolesWorld(0)
 		accounts.Direct = direct

@@ -15,7 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -44,7 +44,7 @@ func respondingStorage(t *testing.T, status int, code string, clk clock.Clock) (
 func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 	targets := assetstore.CDKNames("", storageAccount, storageRegion).Targets(storageAccount, storageRegion)
 	bucket, repository := targets[0], targets[1]
-	ctx := run.WithActing(t.Context(), run.Acting{Stack: runlog.StackRef{Account: storageAccount, Region: storageRegion, Name: "Web"}})
+	ctx := acting.With(t.Context(), acting.Acting{Stack: runlog.StackRef{Account: storageAccount, Region: storageRegion, Name: "Web"}})
 	for _, c := range []struct {
 		target       asset.Target
 		status       int

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/aws/s3url"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
@@ -36,7 +37,7 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	u := object.URL
 	bucket := object.Bucket
 	key := object.Key
-	acting := run.ActingOf(ctx)
+	acting := acting.Of(ctx)
 	cfg := t.aws.Config(acting.Stack.Account, acting.Stack.Region)
 	var body io.ReadCloser
 	var err error

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -56,11 +56,11 @@ func TestATemplateIsReadFromS3UnderTheStacksRole(t *testing.T) {
 		a, s := rolesWorld(0)
 		bucket := &vendorBucket{tokenService: s}
 		a.Base.HTTPClient = &http.Client{Transport: bucket}
-		who := run.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}}
+		who := acting.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}}
 		if !c.withoutRole {
-			who.Role = run.ActingOf(acting(t.Context(), "run-1", "Web")).Role
+			who.Role = acting.Of(actingFor(t.Context(), "run-1", "Web")).Role
 		}
-		body, err := a.Templates().Template(run.WithActing(t.Context(), who), c.url)
+		body, err := a.Templates().Template(acting.With(t.Context(), who), c.url)
 		refusal, _ := errors.AsType[diag.Diagnostics](err)
 		switch {
 		case c.refusal == "" && (err != nil || string(body) != "{}"):

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -249,7 +250,7 @@ func TestAssetsGoToTheBucketsRegionIfTheAccountOwnsIt(t *testing.T) {
 		"PUT assets.s3.us-west-2.amazonaws.com/new.zip" + owned:  {200, nil, ""},
 		"HEAD foreign.s3.eu-west-1.amazonaws.com/" + owned:       {403, west, ""},
 	}}
-	b := (&Accounts{Base: s.config(), Own: "111111111111"}).AssetBuckets()
+	b := (&accounts.Accounts{Base: s.config(), Own: "111111111111"}).AssetBuckets()
 	ctx := context.Background()
 	for key, want := range map[string]bool{"new.zip": false, "old.zip": true} {
 		if got, err := b.Exists(ctx, "assets", key); err != nil || got != want {

@@ -21,12 +21,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	cc "github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -118,18 +120,18 @@ func (tr *planeFixture) run(t *testing.T, command runlog.Command, template strin
 	ctx := t.Context()
 	e := tr.plane.Engine
 	now := time.Now().UTC()
-	stack := run.StackRequest{
+	stack := request.Stack{
 		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: fixtureRegion, Name: "App"}, DisplayName: "App",
 	}
 	if template != "" {
-		stack.TemplateKey = run.TemplateKey(fmt.Sprint(now.UnixNano()))
+		stack.TemplateKey = layout.Template.Key(fmt.Sprint(now.UnixNano()))
 		if _, err := e.Objects.Put(ctx, stack.TemplateKey, []byte(template), objectstore.Condition{IfNoneMatch: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	h, err := e.Submit(ctx, run.Request{
-		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "me@host", Region: fixtureRegion,
-		Stacks: []run.StackRequest{stack}, CreatedAt: now,
+	h, err := e.Submit(ctx, request.Request{
+		Version: request.Version, RunID: run.NewRunID(now), Command: command, Caller: "me@host", Region: fixtureRegion,
+		Stacks: []request.Stack{stack}, CreatedAt: now,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -51,8 +51,6 @@ const (
 	// ConcurrencyLimitVariable holds the ConcurrencyLimit parameter of the control plane's stack. If neither this variable nor
 	// AccountConcurrencyVariable is set, any number of operations may run at once.
 	ConcurrencyLimitVariable = "CONCURRENCY_LIMIT"
-	// StateFormatVariable is the state format version for new stacks, unless a deploy specifies one.
-	StateFormatVariable = state.FormatVariable
 )
 
 const defaultRunLogDays = 90
@@ -129,7 +127,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 		return n
 	}
 	e.Limit = descriptor.Descriptor{AccountConcurrency: number(AccountConcurrencyVariable), ConcurrencyLimit: number(ConcurrencyLimitVariable)}.Limit()
-	format, err := state.ParseFormat(get(StateFormatVariable))
+	format, err := state.ParseFormat(get(state.FormatVariable))
 	if err != nil {
 		errs = append(errs, err)
 	}

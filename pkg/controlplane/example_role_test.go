@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
@@ -37,7 +38,7 @@ func TestTheExampleRoleTrustsTheControlPlaneForItsStacks(t *testing.T) {
 	}
 	const ours = "arn:aws:iam::111122223333:role/SlipwayControlPlane-ProvisionerRole-1A2B"
 	asked := func(principal, externalID, stack string, tags ...string) map[string][]string {
-		c := map[string][]string{"aws:PrincipalArn": {principal}, "aws:RequestTag/" + StackTag: {stack}, "aws:TagKeys": append([]string{StackTag, RunTag}, tags...)}
+		c := map[string][]string{"aws:PrincipalArn": {principal}, "aws:RequestTag/" + accounts.StackTag: {stack}, "aws:TagKeys": append([]string{accounts.StackTag, accounts.RunTag}, tags...)}
 		if externalID != "" {
 			c["sts:ExternalId"] = []string{externalID}
 		}

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
@@ -67,10 +68,10 @@ func endedRuns(payload, answer []byte) []string {
 		RunID string `json:"runId"`
 	}
 	var response struct {
-		Kind    run.StepKind `json:"kind"`
-		Settled bool         `json:"settled"`
-		Ended   []string     `json:"ended"`
-		Closed  []run.Ended  `json:"closed"`
+		Kind    step.Kind   `json:"kind"`
+		Settled bool        `json:"settled"`
+		Ended   []string    `json:"ended"`
+		Closed  []run.Ended `json:"closed"`
 	}
 	if json.Unmarshal(payload, &asked) != nil || json.Unmarshal(answer, &response) != nil {
 		return nil
@@ -83,7 +84,7 @@ func endedRuns(payload, answer []byte) []string {
 		return ids
 	}
 	// A query ends in its admission, and is not listed as closed.
-	if response.Kind == run.StepEnded || response.Settled {
+	if response.Kind == step.Ended || response.Settled {
 		return []string{asked.RunID}
 	}
 	return response.Ended

@@ -50,8 +50,8 @@ func ForAssets(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, er
 // that would let any template run any macro in the account.
 const ownRoleMacros = "Name an execution role for the stack in the control plane's policy, and allow it cloudformation:CreateChangeSet, DescribeChangeSet, GetTemplate and DeleteStack on stack/cdkd-macro-expand-*, and CreateChangeSet on transform/*: the functions' own roles may not run macros."
 
-func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *Accounts) {
-	aws := &Accounts{Base: cfg, Own: env.Account(), Clock: clock.Real{}}
+func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Plane, *accounts.Accounts) {
+	aws := &accounts.Accounts{Base: cfg, Own: env.Account(), Clock: clock.Real{}}
 	p := newPlane(cfg, env, logger, connectUploads(cfg, env, aws))
 	e := p.Engine
 	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}

@@ -13,7 +13,7 @@ import (
 // connectUploads returns a function that connects the deployment engine to the bucket to which users upload cloud assemblies. The engine
 // can then accept uploads, publish their assets, and write results to the bucket for users to read. connectUploads returns nil if there is
 // no such bucket. The bucket is in the control plane's own account and region.
-func connectUploads(cfg aws.Config, env Environment, reach *Accounts) func(*run.Engine) wiring.Uploads {
+func connectUploads(cfg aws.Config, env Environment, reach *accounts.Accounts) func(*run.Engine) wiring.Uploads {
 	if env.UploadsBucket == "" {
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // PolicyDelay is how long a run waits after an IAM policy change before it runs code that needs the policy, such as a custom resource's
@@ -18,7 +17,7 @@ func (op Operation) RunsCode() bool {
 	switch {
 	case op.Phase == PhaseCleanup, op.Action != ActionCreate && op.Action != ActionUpdate && op.Action != ActionReplace:
 		return false
-	case template.IsCustomResource(op.Type):
+	case resourcetype.IsCustom(op.Type):
 		return true
 	}
 	return op.Action == ActionUpdate && resourcetype.Of(op.Type).UpdateSwitchesCode

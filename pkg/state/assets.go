@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -57,13 +58,13 @@ type retainedAssetsFile struct {
 // file), which holds that list, is deleted. The object key contains a digest of the content, so the call is idempotent and never overwrites
 // the list of an earlier stack of the same name.
 func (s *Store) SaveRetainedAssets(ctx context.Context, stack, region string, assets RetainedAssets) error {
-	body, err := pretty(retainedAssetsFile{retainedAssetsVersion, stack, Region(region), assets})
+	body, err := pretty(retainedAssetsFile{retainedAssetsVersion, stack, partition.Region(region), assets})
 	if err == nil {
-		key := layout.RetainedAssets.Key(stack, Region(region), fmt.Sprintf("%.8x", sha256.Sum256(body)))
+		key := layout.RetainedAssets.Key(stack, partition.Region(region), fmt.Sprintf("%.8x", sha256.Sum256(body)))
 		_, err = s.Objects.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
-		return fmt.Errorf("saving the retained assets of stack %s in %s: %w", stack, Region(region), err)
+		return fmt.Errorf("saving the retained assets of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return nil
 }

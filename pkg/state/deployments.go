@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -155,7 +156,7 @@ func DecodeEvents(data []byte) ([]DeploymentEvent, error) {
 // dropped out of the index. It sets run.EventCount, and is idempotent.
 func (s *Store) WriteDeployment(ctx context.Context, stack, region string, events []DeploymentEvent, run DeploymentRun) error {
 	fail := func(err error) error {
-		return fmt.Errorf("writing the deployment events of stack %s in %s: %w", stack, Region(region), err)
+		return fmt.Errorf("writing the deployment events of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	if run.RunID == "" || strings.ContainsAny(run.RunID, "/\\") {
 		return fail(errors.New("the run has no usable id"))
@@ -231,7 +232,7 @@ func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*Dep
 }
 
 func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*DeploymentIndex, error) {
-	x := &DeploymentIndex{IndexVersion: IndexVersion, StackName: stack, Region: Region(region), Runs: []DeploymentRun{}}
+	x := &DeploymentIndex{IndexVersion: IndexVersion, StackName: stack, Region: partition.Region(region), Runs: []DeploymentRun{}}
 	infos, err := s.Objects.List(ctx, s.eventsPrefix(stack, region))
 	if err != nil {
 		return nil, fmt.Errorf("listing the deployments of stack %s: %w", stack, err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
 // ExportOwnersIn finds out which stacks, other than self, already export the given names. It considers only stacks that scope includes.
@@ -13,7 +14,7 @@ import (
 // It looks the names up in the exports index of self.Region, and a name that is not in that index counts as unused. The index holds only
 // one stack per name. If scope excludes that stack, another may export the name too, so ExportOwnersIn then searches the state files.
 func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string, self Ref) (map[string]Ref, error) {
-	self.Region = Region(self.Region)
+	self.Region = partition.Region(self.Region)
 	x, err := s.storedExports(ctx, self.Region)
 	if err != nil {
 		return nil, err
@@ -22,7 +23,7 @@ func (s *Store) ExportOwnersIn(ctx context.Context, scope Scope, names []string,
 	search := x == nil
 	for i := 0; i < len(names) && !search; i++ {
 		e, ok := x.Exports[names[i]]
-		ref := Ref{Stack: e.ProducerStack, Region: Region(e.ProducerRegion)}
+		ref := Ref{Stack: e.ProducerStack, Region: partition.Region(e.ProducerRegion)}
 		if !ok || slices.ContainsFunc(candidates, func(c scanned) bool { return c.ref == ref }) {
 			continue
 		}

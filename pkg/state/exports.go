@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -85,7 +86,7 @@ const (
 func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*ExportsIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.ExportsKey(region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return nil, "", fmt.Errorf("reading the exports index of %s: %w", Region(region), err)
+		return nil, "", fmt.Errorf("reading the exports index of %s: %w", partition.Region(region), err)
 	}
 	if err == nil {
 		x, err := DecodeExports(obj.Body)
@@ -93,13 +94,13 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 			return x, obj.ETag, nil
 		}
 		if !IsDamaged(err) {
-			return nil, "", fmt.Errorf("reading the exports index of %s: %w", Region(region), err)
+			return nil, "", fmt.Errorf("reading the exports index of %s: %w", partition.Region(region), err)
 		}
 	}
-	x := &ExportsIndex{IndexVersion: IndexVersion, Region: Region(region), Exports: map[string]Export{}}
+	x := &ExportsIndex{IndexVersion: IndexVersion, Region: partition.Region(region), Exports: map[string]Export{}}
 	records, err := s.scan(ctx, Scope{}, known)
 	if err != nil {
-		return nil, "", fmt.Errorf("rebuilding the exports index of %s: %w", Region(region), err)
+		return nil, "", fmt.Errorf("rebuilding the exports index of %s: %w", partition.Region(region), err)
 	}
 	for _, r := range records {
 		if r.ref.Region != x.Region || r.rec == nil {
@@ -119,18 +120,18 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 // After a conflict with a concurrent update, UpdateExports merges and retries, for up to eight attempts. The index is only a cache, so the
 // caller should treat an error as a warning.
 func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region string, exports map[string]any) error {
-	return s.changeExports(ctx, indexRegion, Ref{stack, Region(region)}, func(x *ExportsIndex) {
+	return s.changeExports(ctx, indexRegion, Ref{stack, partition.Region(region)}, func(x *ExportsIndex) {
 		for name, e := range x.Exports {
-			if _, stays := exports[name]; !stays && e.ProducerStack == stack && Region(e.ProducerRegion) == Region(region) {
+			if _, stays := exports[name]; !stays && e.ProducerStack == stack && partition.Region(e.ProducerRegion) == partition.Region(region) {
 				delete(x.Exports, name)
 			}
 		}
 		for name, value := range exports {
-			if e, taken := x.Exports[name]; taken && Region(e.ProducerRegion) == x.Region && Region(region) != x.Region {
+			if e, taken := x.Exports[name]; taken && partition.Region(e.ProducerRegion) == x.Region && partition.Region(region) != x.Region {
 				// Stacks in two regions export this name. Keep the entry of the stack that is in the index's own region.
 				continue
 			}
-			x.Exports[name] = Export{Value: value, ProducerStack: stack, ProducerRegion: Region(region)}
+			x.Exports[name] = Export{Value: value, ProducerStack: stack, ProducerRegion: partition.Region(region)}
 		}
 	})
 }
@@ -156,7 +157,7 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 		return body, etag, err
 	})
 	if err != nil {
-		return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
+		return fmt.Errorf("updating the exports index of %s: %w", partition.Region(region), err)
 	}
 	return nil
 }
@@ -173,7 +174,7 @@ func (s *Store) index(key string) objectstore.Shared {
 // state. If there is no valid entry, LookupExportIn searches the state files of every region, starting with indexRegion, and corrects the
 // index.
 func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, name string, self Ref) (Export, error) {
-	self.Region = Region(self.Region)
+	self.Region = partition.Region(self.Region)
 	if e, ok := s.indexedExport(ctx, scope, indexRegion, name, self); ok {
 		return e, nil
 	}
@@ -182,7 +183,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 		return Export{}, fmt.Errorf("looking up export %s: %w", Printable(name), err)
 	}
 	sort.SliceStable(records, func(i, j int) bool {
-		return records[i].ref.Region == Region(indexRegion) && records[j].ref.Region != Region(indexRegion)
+		return records[i].ref.Region == partition.Region(indexRegion) && records[j].ref.Region != partition.Region(indexRegion)
 	})
 	var unread error
 	for _, r := range records {
@@ -225,7 +226,7 @@ func (s *Store) indexedExport(ctx context.Context, scope Scope, indexRegion, nam
 		return Export{}, false
 	}
 	e, ok := x.Exports[name]
-	producer := Ref{e.ProducerStack, Region(e.ProducerRegion)}
+	producer := Ref{e.ProducerStack, partition.Region(e.ProducerRegion)}
 	if !ok || producer == self {
 		return e, false
 	}
@@ -249,7 +250,7 @@ func (s *Store) storedExports(ctx context.Context, region string) (*ExportsIndex
 		x, err = DecodeExports(obj.Body)
 	}
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) && !IsDamaged(err) {
-		return nil, fmt.Errorf("reading the exports index of %s: %w", Region(region), err)
+		return nil, fmt.Errorf("reading the exports index of %s: %w", partition.Region(region), err)
 	}
 	return x, nil
 }

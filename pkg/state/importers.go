@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
 // Unread is a stack whose imports could not be read completely.
@@ -47,18 +48,18 @@ func (s *Store) FindReadersIn(ctx context.Context, scope Scope, stack, region st
 }
 
 func (s *Store) findReaders(ctx context.Context, scope Scope, stack, region string, wanted func(Reader) bool) (found []Reader, unread []Unread, err error) {
-	records, err := s.scan(ctx, scope, Ref{stack, Region(region)})
+	records, err := s.scan(ctx, scope, Ref{stack, partition.Region(region)})
 	if err != nil {
 		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
 	}
 	for _, r := range records {
-		if r.ref.Region == Region(region) && within(r.ref.Stack, stack) {
+		if r.ref.Region == partition.Region(region) && within(r.ref.Stack, stack) {
 			continue
 		}
 		var readers []Reader
 		add := func(source, sourceRegion, name string, weak bool) {
 			reader := Reader{Stack: r.ref.Stack, Region: r.ref.Region, SourceStack: source, Name: name, Weak: weak}
-			if within(source, stack) && Region(sourceRegion) == Region(region) && wanted(reader) {
+			if within(source, stack) && partition.Region(sourceRegion) == partition.Region(region) && wanted(reader) {
 				readers = append(readers, reader)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -90,10 +91,10 @@ func (s *Store) LoadInstance(ctx context.Context, stack, region string) (Instanc
 	file := layout.StackInstance.Name()
 	obj, err := s.Objects.Get(ctx, s.instanceKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return InstanceFile{}, fmt.Errorf("%s of stack %s in %s: %w", file, stack, Region(region), ErrNotFound)
+		return InstanceFile{}, fmt.Errorf("%s of stack %s in %s: %w", file, stack, partition.Region(region), ErrNotFound)
 	}
 	if err != nil {
-		return InstanceFile{}, fmt.Errorf("reading %s of stack %s in %s: %w", file, stack, Region(region), err)
+		return InstanceFile{}, fmt.Errorf("reading %s of stack %s in %s: %w", file, stack, partition.Region(region), err)
 	}
 	var head struct {
 		Version json.Number `json:"stackInstanceVersion"`
@@ -121,7 +122,7 @@ func (s *Store) DeleteInstance(ctx context.Context, stack, region string) error 
 func (s *Store) deleteFile(ctx context.Context, stack, region string, file *layout.Entry) error {
 	err := s.Objects.Delete(ctx, s.stackKey(stack, region, file), objectstore.Condition{})
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return fmt.Errorf("deleting %s of stack %s in %s: %w", file.Name(), stack, Region(region), err)
+		return fmt.Errorf("deleting %s of stack %s in %s: %w", file.Name(), stack, partition.Region(region), err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -186,14 +187,14 @@ func (j *Journal) Encode() ([]byte, error) {
 func (s *Store) LoadJournal(ctx context.Context, stack, region string) (*Journal, string, error) {
 	obj, err := s.Objects.Get(ctx, s.JournalKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return nil, "", fmt.Errorf("rollback journal of stack %s in %s: %w", stack, Region(region), ErrNotFound)
+		return nil, "", fmt.Errorf("rollback journal of stack %s in %s: %w", stack, partition.Region(region), ErrNotFound)
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("reading the rollback journal of stack %s in %s: %w", stack, Region(region), err)
+		return nil, "", fmt.Errorf("reading the rollback journal of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	j, err := DecodeJournal(obj.Body)
 	if err != nil {
-		return nil, "", fmt.Errorf("reading the rollback journal of stack %s in %s: %w", stack, Region(region), inStack(err, stack))
+		return nil, "", fmt.Errorf("reading the rollback journal of stack %s in %s: %w", stack, partition.Region(region), inStack(err, stack))
 	}
 	return j, obj.ETag, nil
 }
@@ -224,7 +225,7 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 	if len(j.Segments) == 0 {
 		return "", s.DeleteJournal(ctx, j.StackName, j.Region, etag)
 	}
-	j.JournalVersion, j.Region = JournalVersion, Region(j.Region)
+	j.JournalVersion, j.Region = JournalVersion, partition.Region(j.Region)
 	body, err := j.Encode()
 	if err != nil {
 		return "", err
@@ -239,7 +240,7 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 // DeleteJournal removes the journal, and succeeds if there is none. If etag is set and does not match, it returns ErrModified.
 func (s *Store) DeleteJournal(ctx context.Context, stack, region, etag string) error {
 	if err := s.remove(ctx, s.JournalKey(stack, region), etag); err != nil {
-		return fmt.Errorf("deleting the rollback journal of stack %s in %s: %w", stack, Region(region), err)
+		return fmt.Errorf("deleting the rollback journal of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return nil
 }

@@ -11,9 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
-// Region normalizes a region name to lowercase for use in keys (docs/maintainers/state-format.md#keys).
-func Region(region string) string { return partition.Region(region) }
-
 // ValidStackName reports whether CloudFormation accepts a stack name
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).
 func ValidStackName(name string) bool { return stackNamePattern().MatchString(name) }
@@ -38,20 +35,16 @@ func withoutEnvironment(address string) string {
 // within reports whether the first stack is the same as the second stack, or is nested in it.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 
-// AccountsFolder is the S3 folder for the stacks of accounts that don't own the state bucket. It is directly below the store's key prefix,
-// and has one subfolder per account. Its name is not a valid stack name, so it can't collide with a stack's folder.
-const AccountsFolder = layout.AccountsFolder
-
 // OfAccount returns the store for the stacks of an account other than the bucket's own.
 func (s *Store) OfAccount(account string) *Store {
-	return &Store{Objects: s.Objects, Clock: s.Clock, Searches: s.Searches, Account: account, Prefix: s.prefix() + "/" + AccountsFolder + "/" + account}
+	return &Store{Objects: s.Objects, Clock: s.Clock, Searches: s.Searches, Account: account, Prefix: s.prefix() + "/" + layout.AccountsFolder + "/" + account}
 }
 
 func (s *Store) prefix() string {
 	if p := strings.Trim(s.Prefix, "/"); p != "" {
 		return p
 	}
-	return DefaultPrefix
+	return layout.DefaultPrefix
 }
 
 func (s *Store) clock() clock.Clock {
@@ -61,7 +54,7 @@ func (s *Store) clock() clock.Clock {
 func (s *Store) now() time.Time { return s.clock().Now() }
 
 func (s *Store) stackKey(stack, region string, file *layout.Entry) string {
-	return file.Key(s.prefix(), stack, Region(region))
+	return file.Key(s.prefix(), stack, partition.Region(region))
 }
 
 // StateKey is the key of a stack's state.
@@ -79,34 +72,34 @@ func (s *Store) JournalKey(stack, region string) string {
 
 // ExportsKey is the key of the exports index that the commands of one region share.
 func (s *Store) ExportsKey(region string) string {
-	return layout.Exports.Key(s.prefix(), Region(region))
+	return layout.Exports.Key(s.prefix(), partition.Region(region))
 }
 
 // SidecarKey returns the S3 key of a stack's sidecar, the file with Slipway's own data about the stack. The key does not start with the
 // Store's Prefix, because that is reserved for the files that Slipway shares with the cdkd tool. A Prefix other than the default still
 // appears later in the key, because two prefixes can each have a stack of the same name.
 func (s *Store) SidecarKey(stack, region string) string {
-	if p := s.prefix(); p != DefaultPrefix {
-		return layout.PrefixedSidecar.Key(p, stack, Region(region))
+	if p := s.prefix(); p != layout.DefaultPrefix {
+		return layout.PrefixedSidecar.Key(p, stack, partition.Region(region))
 	}
-	return layout.Sidecar.Key(stack, Region(region))
+	return layout.Sidecar.Key(stack, partition.Region(region))
 }
 
 // QueuePrefix returns the key prefix of the queue for a stack's lock. Each run that waits for the lock has one object there. These objects
 // are Slipway's own, and are not shared with cdkd.
 func (s *Store) QueuePrefix(stack, region string) string {
-	if p := s.prefix(); p != DefaultPrefix {
-		return layout.PrefixedLockTicket.Prefix(p, stack, Region(region))
+	if p := s.prefix(); p != layout.DefaultPrefix {
+		return layout.PrefixedLockTicket.Prefix(p, stack, partition.Region(region))
 	}
-	return layout.LockTicket.Prefix(stack, Region(region))
+	return layout.LockTicket.Prefix(stack, partition.Region(region))
 }
 
 func (s *Store) eventsPrefix(stack, region string) string {
-	return layout.DeploymentEvents.Prefix(s.prefix(), stack, Region(region))
+	return layout.DeploymentEvents.Prefix(s.prefix(), stack, partition.Region(region))
 }
 
 func (s *Store) eventsKey(stack, region, runID string) string {
-	return layout.DeploymentEvents.Key(s.prefix(), stack, Region(region), runID)
+	return layout.DeploymentEvents.Key(s.prefix(), stack, partition.Region(region), runID)
 }
 
 func (s *Store) legacyStateKey(stack string) string { return layout.LegacyState.Key(s.prefix(), stack) }

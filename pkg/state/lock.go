@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -76,10 +77,10 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 	for range 3 {
 		etag, err := s.Objects.Put(ctx, s.LockKey(stack, region), body, objectstore.Condition{IfNoneMatch: true})
 		if err == nil {
-			return &Lock{Stack: stack, Region: Region(region), store: s, info: info, etag: etag}, nil
+			return &Lock{Stack: stack, Region: partition.Region(region), store: s, info: info, etag: etag}, nil
 		}
 		if !errors.Is(err, objectstore.ErrPrecondition) {
-			return nil, fmt.Errorf("locking stack %s in %s: %w", stack, Region(region), err)
+			return nil, fmt.Errorf("locking stack %s in %s: %w", stack, partition.Region(region), err)
 		}
 		held, err := s.ReadLock(ctx, stack, region)
 		if errors.Is(err, ErrNotFound) {
@@ -93,7 +94,7 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 		}
 		return nil, s.locked(held)
 	}
-	return nil, fmt.Errorf("locking stack %s in %s: the lock keeps appearing and vanishing: try again", stack, Region(region))
+	return nil, fmt.Errorf("locking stack %s in %s: the lock keeps appearing and vanishing: try again", stack, partition.Region(region))
 }
 
 // Attach returns a Lock for a lock file that the given owner already holds. One deploy is carried out by many short-lived processes, and
@@ -101,7 +102,7 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	if errors.Is(err, ErrNotFound) {
-		return nil, fmt.Errorf("lock of stack %s in %s: it is gone: %w", stack, Region(region), ErrLockLost)
+		return nil, fmt.Errorf("lock of stack %s in %s: it is gone: %w", stack, partition.Region(region), ErrLockLost)
 	}
 	if err != nil {
 		return nil, err
@@ -195,12 +196,12 @@ func (l *Lock) key() string { return l.store.LockKey(l.Stack, l.Region) }
 func (s *Store) ReadLock(ctx context.Context, stack, region string) (StandingLock, error) {
 	obj, err := s.Objects.Get(ctx, s.LockKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return StandingLock{}, fmt.Errorf("lock of stack %s in %s: %w", stack, Region(region), ErrNotFound)
+		return StandingLock{}, fmt.Errorf("lock of stack %s in %s: %w", stack, partition.Region(region), ErrNotFound)
 	}
 	if err != nil {
-		return StandingLock{}, fmt.Errorf("reading the lock of stack %s in %s: %w", stack, Region(region), err)
+		return StandingLock{}, fmt.Errorf("reading the lock of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
-	held := StandingLock{Stack: stack, Region: Region(region), ETag: obj.ETag}
+	held := StandingLock{Stack: stack, Region: partition.Region(region), ETag: obj.ETag}
 	if !is(obj.Body, "an object") || json.Unmarshal(bytes.TrimSpace(obj.Body), &held.LockInfo) != nil {
 		held.LockInfo = LockInfo{}
 		held.Unreadable = true
@@ -219,14 +220,14 @@ func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*Standin
 	keys := []string{s.LockKey(stack, region)}
 	legacy, err := s.Objects.Get(ctx, s.legacyStateKey(stack))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return nil, fmt.Errorf("removing the lock of stack %s in %s: %w", stack, Region(region), err)
+		return nil, fmt.Errorf("removing the lock of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
-	if of := legacyRegion(legacy.Body); err == nil && (of == "" || of == Region(region)) {
+	if of := legacyRegion(legacy.Body); err == nil && (of == "" || of == partition.Region(region)) {
 		keys = append(keys, s.legacyLockKey(stack))
 	}
 	for _, key := range keys {
 		if err := s.Objects.Delete(ctx, key, objectstore.Condition{}); err != nil {
-			return nil, fmt.Errorf("removing the lock of stack %s in %s: %w", stack, Region(region), err)
+			return nil, fmt.Errorf("removing the lock of stack %s in %s: %w", stack, partition.Region(region), err)
 		}
 	}
 	if !found {

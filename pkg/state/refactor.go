@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -57,8 +58,8 @@ func (s *Store) PendingMoves(ctx context.Context) (map[Ref]bool, error) {
 	_ = unmarshal(obj.Body, &file)
 	moving := map[Ref]bool{}
 	for _, m := range file.Moves {
-		moving[Ref{m.FromStack, Region(m.FromRegion)}] = true
-		moving[Ref{m.ToStack, Region(m.ToRegion)}] = true
+		moving[Ref{m.FromStack, partition.Region(m.FromRegion)}] = true
+		moving[Ref{m.ToStack, partition.Region(m.ToRegion)}] = true
 	}
 	return moving, nil
 }

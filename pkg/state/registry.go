@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -14,10 +15,12 @@ import (
 // so, it records each stack's prefix in a marker object at the bucket's root. The marker's key has no account ID, so it can't distinguish
 // stacks of different accounts. Slipway therefore neither reads nor removes markers for stacks that are stored under an account prefix.
 
-func (s *Store) usesRegistry() bool { return !strings.Contains(s.prefix(), "/"+AccountsFolder+"/") }
+func (s *Store) usesRegistry() bool {
+	return !strings.Contains(s.prefix(), "/"+layout.AccountsFolder+"/")
+}
 
 func registryKey(stack, region string) string {
-	return layout.Registry.Key(Region(region), stack)
+	return layout.Registry.Key(partition.Region(region), stack)
 }
 
 // PrefixOf returns the key prefix that a stack is deployed under, according to the marker object that cdkd writes for the stack. It
@@ -31,7 +34,7 @@ func (s *Store) PrefixOf(ctx context.Context, stack, region string) (string, err
 		return "", nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("reading under which prefix stack %s in %s is deployed: %w", stack, Region(region), err)
+		return "", fmt.Errorf("reading under which prefix stack %s in %s is deployed: %w", stack, partition.Region(region), err)
 	}
 	var marker struct {
 		Prefix string `json:"prefix"`
@@ -54,7 +57,7 @@ func (s *Store) Unregister(ctx context.Context, stack, region string) error {
 	}
 	err = s.Objects.Delete(ctx, registryKey(stack, region), objectstore.Condition{})
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) && !denied(err) {
-		return fmt.Errorf("removing the marker of stack %s in %s: %w", stack, Region(region), err)
+		return fmt.Errorf("removing the marker of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return nil
 }

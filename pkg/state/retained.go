@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -37,7 +38,7 @@ func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []R
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 	case err != nil:
-		return fmt.Errorf("reading what stack %s in %s has kept: %w", stack, Region(region), err)
+		return fmt.Errorf("reading what stack %s in %s has kept: %w", stack, partition.Region(region), err)
 	default:
 		if err := unmarshal(obj.Body, &file); err != nil {
 			return damagedFile(layout.Retained.Name(), stack, err)
@@ -58,7 +59,7 @@ func (s *Store) KeepRetained(ctx context.Context, stack, region string, kept []R
 		return fmt.Errorf("encoding what stack %s has kept: %w", stack, err)
 	}
 	if _, err := s.put(ctx, key, body, obj.ETag, nil); err != nil {
-		return fmt.Errorf("saving what stack %s in %s has kept: %w", stack, Region(region), err)
+		return fmt.Errorf("saving what stack %s in %s has kept: %w", stack, partition.Region(region), err)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -157,14 +158,14 @@ func (c *Sidecar) Pending(rec *Record) []OldHalf {
 func (s *Store) LoadSidecar(ctx context.Context, stack, region string) (*Sidecar, string, error) {
 	obj, err := s.Objects.Get(ctx, s.SidecarKey(stack, region))
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return nil, "", fmt.Errorf("sidecar of stack %s in %s: %w", stack, Region(region), ErrNotFound)
+		return nil, "", fmt.Errorf("sidecar of stack %s in %s: %w", stack, partition.Region(region), ErrNotFound)
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, Region(region), err)
+		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	c, err := DecodeSidecar(obj.Body, stack)
 	if err != nil {
-		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, Region(region), err)
+		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return c, obj.ETag, nil
 }
@@ -183,7 +184,7 @@ func DecodeSidecar(data []byte, stack string) (*Sidecar, error) {
 func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (string, error) {
 	c.Version = SidecarVersion
 	c.LastModified = s.now().UnixMilli()
-	c.Region = Region(c.Region)
+	c.Region = partition.Region(c.Region)
 	if c.StackName == "" || c.Region == "" {
 		return "", errors.New("saving a sidecar: it names no stack or no region")
 	}
@@ -210,7 +211,7 @@ func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (strin
 // deleting the state.
 func (s *Store) DeleteSidecar(ctx context.Context, stack, region, etag string) error {
 	if err := s.remove(ctx, s.SidecarKey(stack, region), etag); err != nil {
-		return fmt.Errorf("deleting the sidecar of stack %s in %s: %w", stack, Region(region), err)
+		return fmt.Errorf("deleting the sidecar of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return nil
 }
@@ -249,7 +250,7 @@ type Saved struct {
 func (s *Store) SaveWithSidecar(ctx context.Context, save Save) (Saved, error) {
 	saved := Saved{StateETag: save.StateETag, SidecarETag: save.SidecarETag, Sidecar: save.Sidecar, Digest: save.Was}
 	rec := save.Record
-	rec.Region = Region(rec.Region)
+	rec.Region = partition.Region(rec.Region)
 	digest, err := Digest(rec)
 	if err != nil {
 		return saved, err

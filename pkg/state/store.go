@@ -10,12 +10,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
-
-// DefaultPrefix is the default key prefix of the files that Slipway shares with cdkd, another tool that deploys CDK apps.
-const DefaultPrefix = layout.DefaultPrefix
 
 // Store reads and writes the files of the stacks under one prefix. All its methods work on a single account: either the bucket's own
 // account, or the account that was passed to OfAccount. A Store is safe for concurrent use.
@@ -51,7 +49,7 @@ func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string
 	}
 	rec, err := Decode(data)
 	if err != nil {
-		return nil, "", fmt.Errorf("reading the state of stack %s in %s: %w", stack, Region(region), inStack(err, stack))
+		return nil, "", fmt.Errorf("reading the state of stack %s in %s: %w", stack, partition.Region(region), inStack(err, stack))
 	}
 	setStackAndRegion(rec, stack, region)
 	if legacy {
@@ -65,7 +63,7 @@ func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string
 func (s *Store) ETag(ctx context.Context, stack, region string) (string, error) {
 	info, err := s.Objects.Head(ctx, s.StateKey(stack, region))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
-		return "", fmt.Errorf("looking at the state of stack %s in %s: %w", stack, Region(region), err)
+		return "", fmt.Errorf("looking at the state of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return info.ETag, nil
 }
@@ -78,7 +76,7 @@ func (s *Store) LoadLenient(ctx context.Context, stack, region string) (*Record,
 	}
 	rec, warnings, err := DecodeLenient(data)
 	if err != nil {
-		return nil, "", nil, fmt.Errorf("reading the state of stack %s in %s: %w", stack, Region(region), inStack(err, stack))
+		return nil, "", nil, fmt.Errorf("reading the state of stack %s in %s: %w", stack, partition.Region(region), inStack(err, stack))
 	}
 	setStackAndRegion(rec, stack, region)
 	if legacy {
@@ -107,7 +105,7 @@ func (s *Store) Look(ctx context.Context, stack, region string) (*Record, error)
 // key from these two fields, so this ensures that it writes to the same object. cdkd, another tool that writes these files, corrects the
 // fields in the same way.
 func setStackAndRegion(rec *Record, stack, region string) {
-	rec.StackName, rec.Region = stack, Region(region)
+	rec.StackName, rec.Region = stack, partition.Region(region)
 }
 
 // inStack adds a stack name to an error about a damaged or unsupported state file. It replaces any name that came from the file's content,
@@ -140,17 +138,17 @@ func (s *Store) read(ctx context.Context, stack, region string) (data []byte, et
 		return obj.Body, obj.ETag, false, nil
 	}
 	if !errors.Is(err, objectstore.ErrNotFound) {
-		return nil, "", false, fmt.Errorf("reading the state of stack %s in %s: %w", stack, Region(region), err)
+		return nil, "", false, fmt.Errorf("reading the state of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	obj, err = s.Objects.Get(ctx, s.legacyStateKey(stack))
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
-		return nil, "", false, fmt.Errorf("state of stack %s in %s: %w", stack, Region(region), ErrNotFound)
+		return nil, "", false, fmt.Errorf("state of stack %s in %s: %w", stack, partition.Region(region), ErrNotFound)
 	case err != nil:
-		return nil, "", false, fmt.Errorf("reading the state of stack %s in %s: %w", stack, Region(region), err)
+		return nil, "", false, fmt.Errorf("reading the state of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
-	if of := legacyRegion(obj.Body); of != "" && of != Region(region) {
-		return nil, "", false, fmt.Errorf("state of stack %s in %s: %w", stack, Region(region), ErrNotFound)
+	if of := legacyRegion(obj.Body); of != "" && of != partition.Region(region) {
+		return nil, "", false, fmt.Errorf("state of stack %s in %s: %w", stack, partition.Region(region), ErrNotFound)
 	}
 	return obj.Body, obj.ETag, true, nil
 }
@@ -164,7 +162,7 @@ func legacyRegion(body []byte) string {
 		return ""
 	}
 	r, _ := head.Region.(string)
-	return Region(r)
+	return partition.Region(r)
 }
 
 // Save writes the state and returns its new ETag. etag is the ETag that was read, or "" if there was no state. Save sets rec's Version,
@@ -177,7 +175,7 @@ func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, err
 
 // save implements Save. The second result is true if the stored state already had the same content.
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
-	rec.Version, rec.LastModified, rec.Region = rec.versionToWrite(), s.now().UnixMilli(), Region(rec.Region)
+	rec.Version, rec.LastModified, rec.Region = rec.versionToWrite(), s.now().UnixMilli(), partition.Region(rec.Region)
 	if rec.StackName == "" || rec.Region == "" {
 		return "", false, errors.New("saving the state: it names no stack or no region")
 	}
@@ -254,12 +252,12 @@ func sameState(stands []byte, rec *Record) bool {
 func (s *Store) Delete(ctx context.Context, stack, region, etag string) error {
 	if etag != "" {
 		if err := s.remove(ctx, s.StateKey(stack, region), etag); err != nil {
-			return fmt.Errorf("deleting the state of stack %s in %s: %w", stack, Region(region), err)
+			return fmt.Errorf("deleting the state of stack %s in %s: %w", stack, partition.Region(region), err)
 		}
 	}
 	obj, err := s.Objects.Get(ctx, s.legacyStateKey(stack))
 	if err == nil {
-		if of := legacyRegion(obj.Body); of != "" && of != Region(region) {
+		if of := legacyRegion(obj.Body); of != "" && of != partition.Region(region) {
 			return nil
 		}
 		err = s.remove(ctx, s.legacyStateKey(stack), obj.ETag)
@@ -339,5 +337,5 @@ func (s *Store) ListWithETags(ctx context.Context) ([]Ref, map[Ref]string, error
 // listFiles lists the S3 objects of this store's stacks. It leaves out the event files of past deploys, and the stacks of other accounts.
 func (s *Store) listFiles(ctx context.Context) ([]objectstore.Info, error) {
 	base := s.prefix() + "/"
-	return objectstore.List(ctx, s.Objects, base, objectstore.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
+	return objectstore.List(ctx, s.Objects, base, objectstore.Bounds{Folders: []string{base + layout.AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
 }

@@ -81,7 +81,7 @@ func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 	}
 	reach := map[string]map[string]bool{}
 	for _, id := range t.Order {
-		if _, live := edges[id]; !live || !IsCustomResource(t.Resources[id].Type) {
+		if _, live := edges[id]; !live || !resourcetype.IsCustom(t.Resources[id].Type) {
 			continue
 		}
 		function := firstTarget(t, t.Resources[id].Properties["ServiceToken"], isLambdaFunction)
@@ -104,11 +104,6 @@ func addHandlerPolicies(t *Template, edges map[string][]Reference) {
 			clear(reach)
 		}
 	}
-}
-
-// IsCustomResource reports whether typ is a custom resource type, which a Lambda function or an SNS topic implements.
-func IsCustomResource(typ string) bool {
-	return resourcetype.IsCustom(typ)
 }
 
 func policiesByRole(t *Template, live map[string][]Reference) map[string][]string {

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/examples/gen"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
 
@@ -88,7 +89,7 @@ func (a *account) fromAfar(arguments ...string) (took time.Duration, conflicts [
 			Transport: &http.Transport{DisableKeepAlives: true},
 		})}
 		getenv := func(string) string { return "" }
-		open := func(ctx context.Context) (command.Plane, error) {
+		open := func(ctx context.Context) (plane.Plane, error) {
 			return direct.Open(ctx, direct.Options{Config: cfg, Dir: a.dir})
 		}
 		code := command.Run(context.Background(), views.NewStreams(output, output, output, getenv), getenv, open, arguments...)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -37,7 +37,7 @@ func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.S
 // TargetOf returns the account and region to which a stack is deployed. An environment-agnostic stack gets the command's default account
 // and region, which are in home.
 func TargetOf(s *assembly.Stack, home Home) runlog.StackRef {
-	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
+	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: partition.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 }
 
 // IsAmong reports whether a stack is one of the deployed ones.

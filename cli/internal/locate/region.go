@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -57,9 +57,9 @@ func (sel *Selector) splitByRegion(asm *assembly.Assembly, pattern string, opts 
 		if !slices.Contains([]string{s.Name, s.DisplayName, s.ID}, addrs.ParseStack(pattern).Name) {
 			return nil, nil, nil // The pattern is a glob.
 		}
-		region := state.Region(cmp.Or(s.Region, sel.Scope.Region))
+		region := partition.Region(cmp.Or(s.Region, sel.Scope.Region))
 		regions[region] = true
-		if region == state.Region(sel.Scope.Region) {
+		if region == partition.Region(sel.Scope.Region) {
 			here = append(here, s)
 		} else {
 			others = append(others, s)

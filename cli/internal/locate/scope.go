@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -34,12 +35,12 @@ func StatesOf(plane Plane) stackstate.Bucket { return stackstate.New(plane.State
 // Has reports whether a stack is in the scope. State of format version 1 has no region, and matches every region.
 func (s Scope) Has(ref runlog.StackRef) bool {
 	return (s.Account == "" || ref.Account == "" || ref.Account == s.Account) &&
-		(s.Region == "" || ref.Region == "" || ref.Region == state.Region(s.Region))
+		(s.Region == "" || ref.Region == "" || ref.Region == partition.Region(s.Region))
 }
 
 // filter returns the run log filter that matches the named stack within the scope.
 func (s Scope) filter(name string) runlog.StackRef {
-	return runlog.StackRef{Account: s.Account, Region: state.Region(s.Region), Name: name}
+	return runlog.StackRef{Account: s.Account, Region: partition.Region(s.Region), Name: name}
 }
 
 // String describes the scope in a form that can be appended to a message, such as " in eu-west-1". It returns "" for an unlimited scope.
@@ -171,7 +172,7 @@ func (s Scope) Guess(ctx context.Context, plane Plane, name string) (runlog.Stac
 	if err != nil || s.Account != "" {
 		return ref, err
 	}
-	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name, Region: state.Region(ref.Region)}, Limit: ListedRuns})
+	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name, Region: partition.Region(ref.Region)}, Limit: ListedRuns})
 	if err != nil {
 		return ref, fmt.Errorf("listing the runs of stack %s: %w", name, err)
 	}

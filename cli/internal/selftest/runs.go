@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
@@ -28,7 +29,7 @@ func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resour
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), runTimeout)
 	defer cancel()
-	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runTimeout.Seconds())}})
+	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: request.Options{WaitForLock: int(runTimeout.Seconds())}})
 }
 
 // await waits for a run to end and returns its summary. After a timeout or Ctrl-C, await cancels the run, because a run that kept going

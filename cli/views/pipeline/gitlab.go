@@ -1,6 +1,6 @@
 package pipeline
 
-import "github.com/slipway-cdk/slipway/cli/views"
+import "github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 
 // GitLabCounts is the plan summary for a merge request, in the format of artifacts:reports:terraform
 // (https://docs.gitlab.com/user/infrastructure/iac/mr_integration).
@@ -14,6 +14,6 @@ type GitLabCounts struct {
 
 // GitLab counts the planned changes. As in Terraform, a replacement counts as one create and one delete.
 func (r *Report) GitLab() GitLabCounts {
-	c := views.CountPlan(r.Plans)
+	c := plancheck.Count(r.Plans)
 	return GitLabCounts{Create: c.Create + c.Replace, Update: c.Update, Delete: c.Delete + c.Replace, Simulated: r.Simulated}
 }

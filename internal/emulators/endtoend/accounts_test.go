@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -56,7 +56,7 @@ func newMultiAccountApp(t *testing.T) *multiAccountApp {
 		"principals": []string{"*"}, "stacks": []string{"*"}, "accounts": threeAccounts, "roles": e.roles, "options": []string{"*"},
 		"commands": []string{"deploy", "destroy", "rollback", "drift", "approve"},
 	}
-	_, err := w.plane.Engine.Objects.Put(t.Context(), admission.PolicyKey, []byte(e.text(map[string]any{"version": 1, "rules": []any{rule}})), objectstore.Condition{})
+	_, err := w.plane.Engine.Objects.Put(t.Context(), layout.PolicyKey, []byte(e.text(map[string]any{"version": 1, "rules": []any{rule}})), objectstore.Condition{})
 	e.check(err)
 	return e
 }

@@ -15,7 +15,7 @@ import (
 	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	install "github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -37,15 +37,15 @@ func installArgs(t *testing.T, plane string) []string {
 
 // bootstrap installs a control plane as users do, and reads its descriptor (the SSM parameter that describes it). It also creates the CDK's
 // bootstrap bucket, for the assets of the stacks that the tests deploy.
-func bootstrap(t *testing.T, cfg aws.Config, plane string, flags ...string) (controlplane.Descriptor, error) {
+func bootstrap(t *testing.T, cfg aws.Config, plane string, flags ...string) (descriptor.Descriptor, error) {
 	t.Helper()
 	if err := createCDKBucket(t, cfg); err != nil {
-		return controlplane.Descriptor{}, err
+		return descriptor.Descriptor{}, err
 	}
 	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installArgs(t, plane), flags...)...); err != nil {
-		return controlplane.Descriptor{}, err
+		return descriptor.Descriptor{}, err
 	}
-	return controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(cfg), plane)
+	return descriptor.Read(t.Context(), ssm.NewFromConfig(cfg), plane)
 }
 
 // createCDKBucket creates the asset bucket of cdk bootstrap, unless it exists.
@@ -104,7 +104,7 @@ func TestAControlPlaneIsInstalledCheckedAndRemoved(t *testing.T) {
 	if kept == 0 {
 		t.Error("nothing holds data")
 	}
-	if _, err := controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(w.cfg), plane); err == nil {
+	if _, err := descriptor.Read(t.Context(), ssm.NewFromConfig(w.cfg), plane); err == nil {
 		t.Error("the control plane is still found")
 	}
 }

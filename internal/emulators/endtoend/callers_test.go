@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	install "github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -99,7 +100,7 @@ func (w *world) uploader(role, session string) (client *sdk.Client, prefix strin
 	if err != nil {
 		w.Fatal(err)
 	}
-	return s3store.NewClient(cfg, ""), descriptor.UploadsPrefix + aws.ToString(who.UserId) + "/"
+	return s3store.NewClient(cfg, ""), layout.UploadsPrefix + aws.ToString(who.UserId) + "/"
 }
 
 // The control plane learns who has sent a request from the place of its upload, so nobody else may write there.

@@ -24,8 +24,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -178,7 +178,7 @@ func (r *reader) addRule(string) {
 		r.t.Errorf("the rule (-shown +printed):\n%s", d)
 	}
 	bucket := &s3store.Store{Client: s3store.NewClient(r.config(), guideRegion), Bucket: "cdkd-state-" + r.own, Owner: r.own}
-	stored, err := bucket.Get(r.t.Context(), admission.PolicyKey)
+	stored, err := bucket.Get(r.t.Context(), layout.PolicyKey)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func (r *reader) addRule(string) {
 	policy["rules"] = append(rules, decode(text))
 	body, err := json.Marshal(policy)
 	if err == nil {
-		_, err = bucket.Put(r.t.Context(), admission.PolicyKey, body, objectstore.Condition{})
+		_, err = bucket.Put(r.t.Context(), layout.PolicyKey, body, objectstore.Condition{})
 	}
 	if err != nil {
 		r.t.Fatal(err)

@@ -15,9 +15,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	install "github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -107,7 +107,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 // firstPolicy restores the admission policy that bootstrap writes. The policy stays in effect until the next test replaces it.
 func (w *world) firstPolicy() {
 	objects := w.plane.Engine.Objects
-	err := objects.Delete(w.Context(), admission.PolicyKey, objectstore.Condition{})
+	err := objects.Delete(w.Context(), layout.PolicyKey, objectstore.Condition{})
 	if err == nil {
 		_, err = install.WritePolicy(w.Context(), objects, "arn:aws:iam::"+account+":role/"+install.RoleName(w.prefix, region))
 	}

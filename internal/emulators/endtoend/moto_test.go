@@ -25,8 +25,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/emulators/bridge"
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -81,7 +83,7 @@ func newMotoWorld(t *testing.T) *world {
 	setUp(t, machines, name, values)
 	return &world{
 		T: t, cfg: cfg, machines: machines, plane: controlplane.New(cfg, env, nil),
-		descriptor: controlplane.Descriptor{
+		descriptor: descriptor.Descriptor{
 			StateMachine: values[controlplane.RunStateMachineVariable], Account: motoAccount, Region: region,
 			RolloutStateMachine: env.RolloutStateMachine, Table: name, UploadsBucket: name, VaultKey: env.VaultKey,
 		},
@@ -112,7 +114,7 @@ func TestMotoAcceptsTheDefinitionsAndRunsThemToTheSameEnd(t *testing.T) {
 		{"a deploy that fails", assemblyFromTemplate(t, stack, bad), runlog.CommandDeploy, runlog.ResultFailed, types.ExecutionStatusFailed, "Run failed"},
 		{"destroy", assemblyFromTemplate(t, stack, good), runlog.CommandDestroy, runlog.ResultSucceeded, types.ExecutionStatusSucceeded, "Run finished"},
 	} {
-		h := w.run(step.assembly, run.Submission{Command: step.command, Options: run.Options{DisableValidation: true}}, step.result)
+		h := w.run(step.assembly, run.Submission{Command: step.command, Options: request.Options{DisableValidation: true}}, step.result)
 		arn := w.descriptor.Execution(h.Execution)
 		var x *sfn.DescribeExecutionOutput
 		w.until("the execution has ended", func(ctx context.Context) (bool, error) {

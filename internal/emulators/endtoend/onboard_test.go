@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -113,7 +114,7 @@ func (w *world) putPolicy(rules ...admission.Rule) {
 	w.Helper()
 	body, err := json.Marshal(admission.Policy{Version: 1, Rules: rules})
 	if err == nil {
-		_, err = w.plane.Engine.Objects.Put(w.Context(), admission.PolicyKey, body, objectstore.Condition{})
+		_, err = w.plane.Engine.Objects.Put(w.Context(), layout.PolicyKey, body, objectstore.Condition{})
 	}
 	if err != nil {
 		w.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -65,7 +65,7 @@ func TestAPlanIsRehearsedCheckedDeployedAndAnnounced(t *testing.T) {
 	refused("the name "+stack+" is taken", "rehearse", "--app", assemblyFromTemplate(t, "Rival"+stack, template).Dir)
 
 	strict := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"rules"`), []byte(`"plans":[{"name":"keep","cel":"changes.filter(c, c.action == 'delete')"}],"rules"`), 1)
-	if _, err := w.plane.Engine.Objects.Put(t.Context(), admission.PolicyKey, strict, objectstore.Condition{}); err != nil {
+	if _, err := w.plane.Engine.Objects.Put(t.Context(), layout.PolicyKey, strict, objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
 	refused("the policy keep does not allow this", "destroy", "--app", app, "--yes")

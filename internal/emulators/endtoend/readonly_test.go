@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -89,7 +89,7 @@ func TestTheReadOnlyRoleIsDeniedWhatItExcludes(t *testing.T) {
 		"a SecureString":                {parameter(stored(ssmtypes.ParameterTypeSecureString)), "AccessDeniedException"},
 		"a decryption":                  {errorOf(kms.NewFromConfig(reader).Decrypt(ctx, &kms.DecryptInput{KeyId: &w.descriptor.VaultKey, CiphertextBlob: []byte("x")})), "AccessDeniedException"},
 		"a secret":                      {errorOf(secretsmanager.NewFromConfig(reader).GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: new("db")})), "AccessDeniedException"},
-		"an object":                     {errorOf(s3store.NewClient(reader, "").GetObject(ctx, &sdk.GetObjectInput{Bucket: &w.descriptor.StateBucket, Key: new(admission.PolicyKey)})), "AccessDenied"},
+		"an object":                     {errorOf(s3store.NewClient(reader, "").GetObject(ctx, &sdk.GetObjectInput{Bucket: &w.descriptor.StateBucket, Key: new(layout.PolicyKey)})), "AccessDenied"},
 		"a lookup of Cloud Control":     {errorOf(cloudcontrol.NewFromConfig(reader).ListResources(ctx, &cloudcontrol.ListResourcesInput{TypeName: new("AWS::SQS::Queue")})), "AccessDeniedException"},
 		"a write":                       {errorOf(ec2.NewFromConfig(reader).CreateVpc(ctx, &ec2.CreateVpcInput{CidrBlock: new("10.0.0.0/16")})), "UnauthorizedOperation"},
 		"a caller who is not named":     {assume(assuming(t, w.cfg, w.callerRole()), role), "AccessDenied"},

@@ -16,8 +16,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -83,7 +83,7 @@ func (u user) wantOutput(t *testing.T, args []string, want int, text, secret str
 func (w *world) allowTasks() {
 	commands, _ := json.Marshal(run.TaskCommands())
 	body := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"drift"`), bytes.Trim(commands, "[]"), 1)
-	if _, err := w.plane.Engine.Objects.Put(w.Context(), admission.PolicyKey, body, objectstore.Condition{}); err != nil {
+	if _, err := w.plane.Engine.Objects.Put(w.Context(), layout.PolicyKey, body, objectstore.Condition{}); err != nil {
 		w.Fatal(err)
 	}
 }

@@ -27,11 +27,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/emulators/bridge"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	cwprovider "github.com/slipway-cdk/slipway/pkg/providers/sdk/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
@@ -229,7 +229,7 @@ func (r release) expireUploads() {
 		return
 	}
 	client, bucket := s3store.NewClient(r.cfg, ""), &r.descriptor.UploadsBucket
-	list, err := client.ListObjectVersions(r.Context(), &sdk.ListObjectVersionsInput{Bucket: bucket, Prefix: aws.String(controlplane.UploadsPrefix)})
+	list, err := client.ListObjectVersions(r.Context(), &sdk.ListObjectVersionsInput{Bucket: bucket, Prefix: aws.String(layout.UploadsPrefix)})
 	r.check(err)
 	if len(list.Versions) == 0 || aws.ToBool(list.IsTruncated) {
 		r.Fatalf("the bucket lists %d uploads", len(list.Versions))

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -35,7 +35,7 @@ func TestAnAppWithThreeStagesIsRevertedToItsResources(t *testing.T) {
 			"principals": []string{"*"}, "stacks": []string{"*"}, "accounts": threeAccounts, "roles": e.roles, "options": []string{"*"},
 			"commands": []string{"deploy", "refactor", "drift", "drift-revert"},
 		}
-		_, err := e.plane.Engine.Objects.Put(e.Context(), admission.PolicyKey, []byte(e.text(map[string]any{"version": 1, "rules": []any{rule}})), objectstore.Condition{})
+		_, err := e.plane.Engine.Objects.Put(e.Context(), layout.PolicyKey, []byte(e.text(map[string]any{"version": 1, "rules": []any{rule}})), objectstore.Condition{})
 		e.check(err)
 		for _, id := range threeAccounts {
 			r.putParameter(id, "image", "good")

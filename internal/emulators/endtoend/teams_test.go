@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -197,7 +197,7 @@ func (c *company) confinesAPullRequest() {
 
 	ctx := c.t.Context()
 	bucket := &store.Store{Client: store.NewClient(c.config(), guideRegion), Bucket: "cdkd-state-" + c.own, Owner: c.own}
-	keys := []string{admission.PolicyKey}
+	keys := []string{layout.PolicyKey}
 	for _, object := range succeeds(bucket.List(ctx, ""))(c.t) {
 		if strings.Contains(object.Key, c.prod) && strings.HasSuffix(object.Key, "/state.json") {
 			keys = append(keys, object.Key)

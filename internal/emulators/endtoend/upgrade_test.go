@@ -20,9 +20,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -144,7 +144,7 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 func (u *upgrade) doctorWorks() {
 	u.Helper()
 	out, stderr, _ := u.current.run(u.T, "doctor", "--json", "--state-bucket", u.descriptor.StateBucket)
-	for _, want := range []string{"`slipway bootstrap` upgrades the control plane", admission.PolicyKey + " has no errors"} {
+	for _, want := range []string{"`slipway bootstrap` upgrades the control plane", layout.PolicyKey + " has no errors"} {
 		if !bytes.Contains(out, []byte(want)) {
 			u.Errorf("doctor does not say %q:\n%s\n%s", want, out, stderr)
 		}

@@ -20,14 +20,15 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators/bridge"
 	"github.com/slipway-cdk/slipway/internal/testsupport/calls"
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	install "github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -58,7 +59,7 @@ const runTimeout = 8 * time.Minute
 type world struct {
 	*testing.T
 	cfg        aws.Config
-	descriptor controlplane.Descriptor
+	descriptor descriptor.Descriptor
 	// plane gives the tests direct access to the control plane's engine, with full permissions. They use it to read state.
 	plane    *controlplane.Plane
 	machines *sfn.Client
@@ -73,7 +74,7 @@ func (w *world) name(part string) string { return w.prefix + "-" + part }
 
 // policy returns an admission policy that lets every caller do everything, and allows deploys from one inbox. Both rules use the execution
 // role that bootstrap created.
-func policy(d controlplane.Descriptor, plane string) []byte {
+func policy(d descriptor.Descriptor, plane string) []byte {
 	roles := `"roles":[{"arn":"arn:aws:iam::` + d.Account + `:role/` + install.RoleName(plane, d.Region) + `"}]`
 	return []byte(`{"version":1,"rules":[
 		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel","approve","drift"],"options":["*"],
@@ -85,7 +86,7 @@ func policy(d controlplane.Descriptor, plane string) []byte {
 var deployed struct {
 	once       sync.Once
 	prefix     string
-	descriptor controlplane.Descriptor
+	descriptor descriptor.Descriptor
 	err        error
 }
 
@@ -126,13 +127,13 @@ func (w *world) admit() {
 
 func (w *world) setPolicy(text string) {
 	w.Helper()
-	if _, err := w.plane.Engine.Objects.Put(w.Context(), admission.PolicyKey, []byte(text), objectstore.Condition{}); err != nil {
+	if _, err := w.plane.Engine.Objects.Put(w.Context(), layout.PolicyKey, []byte(text), objectstore.Condition{}); err != nil {
 		w.Fatal(err)
 	}
 }
 
 // attachWorld returns a test fixture for a control plane that is already installed.
-func attachWorld(t *testing.T, cfg aws.Config, d controlplane.Descriptor, prefix string) *world {
+func attachWorld(t *testing.T, cfg aws.Config, d descriptor.Descriptor, prefix string) *world {
 	t.Helper()
 	values := map[string]string{
 		controlplane.StateBucketVariable: d.StateBucket, controlplane.TableNameVariable: d.Table,

@@ -20,8 +20,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -92,7 +95,7 @@ func zipped(t *testing.T, files map[string]string) []byte {
 func (w *world) byCaller(command, of runlog.Command, asm *assembly.Assembly, change func(*run.Submission)) runlog.Header {
 	w.Helper()
 	p := w.caller()
-	sub := run.Submission{Command: command, Of: of, Caller: "ann@laptop", Options: run.Options{ForceStatefulRecreation: true}}
+	sub := run.Submission{Command: command, Of: of, Caller: "ann@laptop", Options: request.Options{ForceStatefulRecreation: true}}
 	if change != nil {
 		change(&sub)
 	}
@@ -122,7 +125,7 @@ func (w *world) want(h runlog.Header, result runlog.Result, what string) {
 }
 
 func (w *world) rules(roles string) {
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["`+userID+`"],"inboxes":["ci"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel"],"options":["*"]`+roles+`}]}`))
+	w.put(stateBucket, layout.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["`+userID+`"],"inboxes":["ci"],"stacks":["*"],"commands":["deploy","destroy","rollback","plan","cancel"],"options":["*"]`+roles+`}]}`))
 }
 
 // TestEveryCallOfWholeRunsIsRecorded exercises a control plane's features twice. The first time, stacks are deployed under an execution
@@ -190,7 +193,7 @@ func (w *world) secretAttribute() {
 // planner then reads the asset's digest with its own permissions.
 func (w *world) foreignAsset() {
 	w.Helper()
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"inboxes":["ci"],"stacks":["*"]}]}`))
+	w.put(stateBucket, layout.PolicyKey, []byte(`{"version":1,"rules":[{"inboxes":["ci"],"stacks":["*"]}]}`))
 	defer w.rules("")
 	const key = "inbox/ci/foreign.zip"
 	files := app(w.T, "31")
@@ -228,21 +231,21 @@ func (w *world) inbox(i int) {
 func (w *world) deadRuns(i int) {
 	w.Helper()
 	planner := w.planes["planner"].Engine
-	stack := run.StackRequest{StackRef: runlog.StackRef{Account: account, Region: region, Name: fmt.Sprintf("dead-%d", i)}, DisplayName: "dead"}
+	stack := request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: fmt.Sprintf("dead-%d", i)}, DisplayName: "dead"}
 	first := `{"Type":"AWS::SQS::Queue","Properties":{"VisibilityTimeout":5}}`
 	if i == 0 {
-		stack.Role = &run.Role{ARN: role, ExternalID: "acme"}
+		stack.Role = &acting.Role{ARN: role, ExternalID: "acme"}
 		first = customResourceJSON(5)
 	}
-	stack.TemplateKey = run.TemplateKey(fmt.Sprint("dead-", i))
+	stack.TemplateKey = layout.Template.Key(fmt.Sprint("dead-", i))
 	_, err := planner.Objects.Put(w.Context(), stack.TemplateKey, []byte(`{"Resources":{"Q":`+first+`,"R":{"Type":"AWS::SQS::Queue","DependsOn":"Q"}}}`), objectstore.Condition{})
 	w.must(err)
 	var id string
 	for range 2 {
 		now := time.Now().UTC()
-		h, err := planner.Submit(w.Context(), run.Request{
-			Version: run.RequestVersion, RunID: run.NewRunID(now), Command: runlog.CommandDeploy, Caller: "me@host", Region: region, CreatedAt: now,
-			Stacks: []run.StackRequest{stack},
+		h, err := planner.Submit(w.Context(), request.Request{
+			Version: request.Version, RunID: run.NewRunID(now), Command: runlog.CommandDeploy, Caller: "me@host", Region: region, CreatedAt: now,
+			Stacks: []request.Stack{stack},
 		})
 		w.must(err)
 		id = w.abandonRun(h.RunID)
@@ -260,16 +263,16 @@ func (w *world) deadRuns(i int) {
 func (w *world) abandonRun(deployment string) string {
 	w.Helper()
 	in := run.PlannerInput{Action: run.ActionOpen, RunID: deployment, Proceed: true}
-	var wave run.Step
+	var wave step.Step
 	// The run waits while it recovers the stack's previous run, which was interrupted.
-	for wave.Kind != run.StepWave {
-		wave = run.Step{}
+	for wave.Kind != step.Wave {
+		wave = step.Step{}
 		w.call("planner", in, &wave)
 		in = run.PlannerInput{Action: run.ActionNext, RunID: wave.RunID, Decision: wave.Decision, Proceed: true}
 		switch wave.Kind {
-		case run.StepOpen:
+		case step.Open:
 			in.Action = run.ActionOpen
-		case run.StepNext, run.StepWait, run.StepWave:
+		case step.Next, step.Wait, step.Wave:
 		default:
 			w.Fatalf("the planner's response is %+v, want a wave", wave)
 		}

@@ -75,7 +75,7 @@ func (w *world) rollout() {
 	w.rollouts = rollouthost.New(controlplane.Stores(cfg, w.env, nil), cfg, w.env)
 	both := mirroredExecutions{stepFunctions: w.rollouts.Engine.Executions, inProcess: durable.InProcess{Executor: w.executor, Machine: rolloutMachine}, callers: p.StartRollout}
 	w.rollouts.Engine.Executions, w.rollouts.Engine.Program, p.StartRollout = both, isolated.Here, both
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[
+	w.put(stateBucket, layout.PolicyKey, []byte(`{"version":1,"rules":[
 		{"principals":["*"],"stacks":["*"],"commands":["deploy","destroy","approve"],"functions":["*"],"roles":["`+role+`"]}]}`))
 
 	asm := w.synthesized(app(w.T, "150"))
@@ -98,7 +98,7 @@ func (w *world) rollout() {
 // The test configures no execution role for the control plane's own account. There, the rollout's Lambda function therefore reads the alarm
 // with its own permissions.
 func (w *world) revert(p *remote.Plane) {
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["*"]},
+	w.put(stateBucket, layout.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["*"]},
 		{"principals":["*"],"stacks":["*"],"accounts":["`+otherAccount+`"],"roles":["`+strings.Replace(role, account, otherAccount, 1)+`"]}]}`))
 	var s eventlog.Summary
 	for i, bake := range []string{"", `,{"type":"com.slipway.steps.bake","environment":"own","alarms":["` + alarm + `"],"seconds":3,"interval":1}`} {

@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/retention"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -21,17 +21,17 @@ import (
 // scheduled actions.
 func (w *world) runMaintenance() {
 	w.Helper()
-	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push","state-versions"],"options":["force"]}]}`))
+	w.put(stateBucket, layout.PolicyKey, []byte(`{"version":1,"rules":[{"principals":["*"],"stacks":["web","api"],"commands":["drift","events-prune","state-push","state-versions"],"options":["force"]}]}`))
 	all := func(s *run.Submission) {
-		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web"}`)}}
+		s.Options = request.Options{Task: &request.Task{Input: []byte(`{"stack":"web"}`)}}
 	}
 	w.want(w.byCaller(tasks.EventsPrune, "", w.synthesized(app(w.T, "1")), all), runlog.ResultSucceeded, "the pruning")
 	versions := func(s *run.Submission) {
-		s.Options = run.Options{Task: &request.Task{Input: []byte(`{"stack":"web","limit":2}`)}}
+		s.Options = request.Options{Task: &request.Task{Input: []byte(`{"stack":"web","limit":2}`)}}
 	}
 	w.want(w.byCaller(tasks.StateVersions, "", w.synthesized(app(w.T, "1")), versions), runlog.ResultSucceeded, "the listing of versions")
 	push := func(s *run.Submission) {
-		s.Options = run.Options{Force: true, Task: &request.Task{DryRun: true, Input: []byte(`{"stack":"api","record":{"version":8,"stackName":"api",
+		s.Options = request.Options{Force: true, Task: &request.Task{DryRun: true, Input: []byte(`{"stack":"api","record":{"version":8,"stackName":"api",
 			"resources":{"Logs":{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}}}}`)}}
 	}
 	w.want(w.byCaller(tasks.StatePush, "", w.synthesized(app(w.T, "1")), push), runlog.ResultSucceeded, "the push")

@@ -34,6 +34,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/calls"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/rollouthost"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
@@ -354,8 +355,8 @@ func (w *world) put(bucket, key string, body []byte) string {
 func (w *world) caller() *remote.Plane {
 	w.Helper()
 	cfg := w.config("caller")
-	d := controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Release: "test", StateMachine: runMachine, Table: table, UploadsBucket: uploads, Region: region,
+	d := descriptor.Descriptor{
+		Version: descriptor.Version, Release: "test", StateMachine: runMachine, Table: table, UploadsBucket: uploads, Region: region,
 		Account: account, StateBucket: stateBucket, VaultKey: w.vaultKey, RolloutStateMachine: rolloutMachine,
 	}
 	b, err := json.Marshal(d)
@@ -363,10 +364,10 @@ func (w *world) caller() *remote.Plane {
 	admin := emulators.Config(w.T)
 	admin.Region = region
 	_, err = ssm.NewFromConfig(admin).PutParameter(w.Context(), &ssm.PutParameterInput{
-		Name: aws.String(controlplane.DescriptorParameter("slipway")), Value: aws.String(string(b)), Type: ssmtypes.ParameterTypeString, Overwrite: aws.Bool(true),
+		Name: aws.String(descriptor.Parameter("slipway")), Value: aws.String(string(b)), Type: ssmtypes.ParameterTypeString, Overwrite: aws.Bool(true),
 	})
 	w.must(err)
-	found, err := controlplane.ReadDescriptor(w.Context(), ssm.NewFromConfig(cfg), "")
+	found, err := descriptor.Read(w.Context(), ssm.NewFromConfig(cfg), "")
 	w.must(err)
 	p := remote.Connect(cfg, found, userID)
 	p.Start = startedByCaller{w: w, client: sfn.NewFromConfig(cfg)}

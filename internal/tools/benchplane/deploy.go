@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	directmode "github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -58,7 +59,7 @@ func (w *world) deploy(s scenario) (deployed, error) {
 		args = append(args, "--direct")
 	}
 	getenv := func(string) string { return "" }
-	open := func(ctx context.Context) (command.Plane, error) {
+	open := func(ctx context.Context) (plane.Plane, error) {
 		return w.open(ctx, network{cloud: w.cloud, trace: w.trace, actor: caller, distance: w.distance})
 	}
 
@@ -83,9 +84,9 @@ func (w *world) deploy(s scenario) (deployed, error) {
 	return d, err
 }
 
-// open returns the command.Plane (the backend that runs a command) for the mode being measured: --direct or a control plane. It opens the
+// open returns the Plane (the backend that runs a command) for the mode being measured: --direct or a control plane. It opens the
 // Plane in the same way as the command line does.
-func (w *world) open(ctx context.Context, transport http.RoundTripper) (command.Plane, error) {
+func (w *world) open(ctx context.Context, transport http.RoundTripper) (plane.Plane, error) {
 	cfg := fakeplane.Config(transport)
 	if w.mode != direct {
 		return remote.Open(ctx, cfg, "")

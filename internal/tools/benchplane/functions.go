@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/planpolicy"
 )
@@ -133,7 +133,7 @@ func (f *functions) open(function, name string) (*controlplane.Plane, error) {
 // these credentials. The real providers do, so the benchmark has to include the cost of fetching them.
 type underRole struct {
 	next  http.RoundTripper
-	roles run.Roles
+	roles acting.Roles
 }
 
 // RoundTrip implements http.RoundTripper.

@@ -37,8 +37,6 @@ func (d Descriptor) Scope(plane string) CallerScope {
 }
 
 const (
-	// UploadsPrefix is where callers upload assemblies, each below their own user ID.
-	UploadsPrefix = layout.UploadsPrefix
 	// InboxPrefix is the key prefix under which uploading an assembly starts a deployment. The name of the inbox follows the prefix.
 	InboxPrefix = layout.InboxPrefix
 )

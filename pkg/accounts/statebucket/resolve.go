@@ -27,9 +27,6 @@ func DefaultName(account string) string { return "cdkd-state-" + account }
 // LegacyName returns the default bucket name that was used when each region had its own bucket.
 func LegacyName(account, region string) string { return DefaultName(account) + "-" + region }
 
-// DefaultPrefix is the default key prefix of state files.
-const DefaultPrefix = layout.DefaultPrefix
-
 // Choice selects the bucket. The zero value selects the default name.
 type Choice struct {
 	Bucket string
@@ -76,7 +73,7 @@ var ErrNone = errors.New("there is no state bucket")
 // Resolve finds the bucket that c selects, in whichever region it is. cfg must have credentials of the account. region is the region in
 // which the command runs. It is needed only to try the older bucket name that includes a region (see LegacyName).
 func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choice) (Found, error) {
-	r := resolver{cfg: cfg, account: account, prefix: cmp.Or(c.Prefix, DefaultPrefix)}
+	r := resolver{cfg: cfg, account: account, prefix: cmp.Or(c.Prefix, layout.DefaultPrefix)}
 	if c.Bucket != "" {
 		at, err := r.probe(ctx, c.Bucket)
 		switch {

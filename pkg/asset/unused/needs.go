@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -183,9 +184,9 @@ func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[str
 
 // changedAfter reports whether a stack was deployed or destroyed after a plan was requested. Such a plan can no longer be deployed.
 func (b bucket) changedAfter(states []objectstore.Info, s runlog.StateAddress, plan objectstore.Info) bool {
-	folder := "/" + s.Name + "/" + state.Region(s.Region)
+	folder := "/" + s.Name + "/" + partition.Region(s.Region)
 	if s.AccountPrefix {
-		folder = "/" + state.AccountsFolder + "/" + s.Account + folder
+		folder = "/" + layout.AccountsFolder + "/" + s.Account + folder
 	}
 	return slices.ContainsFunc(states, func(info objectstore.Info) bool {
 		later := info.LastModified.After(plan.LastModified)
@@ -195,6 +196,6 @@ func (b bucket) changedAfter(states []objectstore.Info, s runlog.StateAddress, p
 			later = d.written.After(b.documents[plan.Key].written)
 		}
 		return later && strings.HasSuffix(path.Dir(info.Key), folder) &&
-			strings.Contains(info.Key, "/"+state.AccountsFolder+"/") == s.AccountPrefix
+			strings.Contains(info.Key, "/"+layout.AccountsFolder+"/") == s.AccountPrefix
 	})
 }

@@ -17,7 +17,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
@@ -58,7 +60,7 @@ type Desk struct {
 var _ run.Admission = (*Desk)(nil)
 
 // Caller implements run.Admission.
-func (d *Desk) Caller(ref run.UploadRef) (string, error) {
+func (d *Desk) Caller(ref execution.UploadRef) (string, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok {
 		return "", rejection(codes.NotAdmitted, "the upload has no known owner",
@@ -70,18 +72,18 @@ func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 
 // Request implements run.Admission. It checks an upload against the admission policy, and converts it to a request for the engine.
 // If it rejects the upload, only the Audit field of the returned request is set.
-func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (run.Request, error) {
+func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (request.Request, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok {
 		_, err := d.Caller(ref)
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	a := &uploadAdmission{admitter: d, policy: policy, ref: ref, uploadKey: p, runID: runID, command: command}
-	var req run.Request
+	var req request.Request
 	if p.who.Inbox != "" {
 		req, err = a.inbox(ctx)
 	} else {
@@ -91,7 +93,7 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 		err = a.checkFreezes(req)
 	}
 	if err != nil {
-		return run.Request{Audit: a.audit}, asRejection(err)
+		return request.Request{Audit: a.audit}, asRejection(err)
 	}
 	return req, nil
 }
@@ -101,7 +103,7 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 type uploadAdmission struct {
 	admitter  *Desk
 	policy    Policy
-	ref       run.UploadRef
+	ref       execution.UploadRef
 	uploadKey parsedKey
 	runID     string
 	command   runlog.Command
@@ -179,10 +181,10 @@ func (a *uploadAdmission) document(ctx context.Context, into any) error {
 }
 
 // submission reads the JSON document in which a caller describes its command, and converts it to a request for the engine.
-func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
+func (a *uploadAdmission) submission(ctx context.Context) (request.Request, error) {
 	s, err := a.read(ctx)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	sub := run.Submission{
 		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters, Commit: s.Commit,
@@ -196,7 +198,7 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 		a.audit.Options = collections.SortUnique(append(a.audit.Options, audit.Watch))
 	}
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
-		return run.Request{}, rejection("invalid_submission", "the submission does not say what to plan", "", "")
+		return request.Request{}, rejection("invalid_submission", "the submission does not say what to plan", "", "")
 	}
 	a.account = s.Account
 	return a.submitted(ctx, s, sub)
@@ -204,24 +206,24 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 
 // submitted builds the deploy engine's request for the stacks that the caller selected in s. For a deploy, it reads those stacks from the
 // cloud assembly that the caller uploaded.
-func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.Submission) (run.Request, error) {
+func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.Submission) (request.Request, error) {
 	if !sub.Deploys() {
 		return a.request(ctx, nil, s.describedStacks(), sub, s.Region, s.Role)
 	}
 	arch, asm, err := a.uploaded(ctx, s.Assembly)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	stacks, err := s.stacksIn(asm, sub.Command)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	if err := rejectPlaintextSecrets(stacks, s.Parameters); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	if len(s.Sealed) > 0 {
 		if sub.Parameters, err = a.unseal(ctx, s); err != nil {
-			return run.Request{}, err
+			return request.Request{}, err
 		}
 	}
 	req, err := a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
@@ -342,11 +344,11 @@ func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[
 
 // deploy builds the deploy engine's request for stacks from an uploaded cloud assembly. An upload to an inbox must have the stacks'
 // assets too.
-func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
+func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (request.Request, error) {
 	a.audit.Assembly = arch.reader.Digest()
 	if a.uploadKey.who.Inbox != "" && !sub.Options.SkipAssets {
 		if diags := arch.missingAssets(stacks); diags.HasErrors() {
-			return run.Request{}, diags
+			return request.Request{}, diags
 		}
 	}
 	req, err := a.request(ctx, asm, stacks, sub, region, role)
@@ -360,26 +362,26 @@ func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assemb
 
 // request checks that the admission policy lets the caller run the command on every stack. It then builds the request for the deploy
 // engine.
-func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
+func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (request.Request, error) {
 	d := a.admitter
 	region = cmp.Or(partition.Region(region), d.Region)
 	if len(stacks) == 0 {
-		return run.Request{}, rejection("invalid_submission", "the submission names no stack", "", "")
+		return request.Request{}, rejection("invalid_submission", "the submission names no stack", "", "")
 	}
-	roles := map[string]*run.Role{}
+	roles := map[string]*acting.Role{}
 	desk := submit.Desk{
 		Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID,
 		Accounts: submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage, ListAssetUses: true,
 	}
 	group, err := a.impliedPreview(ctx, sub, collections.Map(stacks, desk.Place))
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	var denied diag.Diagnostics
 	approvals := map[runlog.StackRef]*request.Approval{}
 	for i, s := range stacks {
 		if why := whyInvalid(desk.Place(s)); why != "" {
-			return run.Request{}, rejection("invalid_stack_name", "the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
+			return request.Request{}, rejection("invalid_stack_name", "the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
 		ask := Ask{Who: a.uploadKey.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
 		ask.Options.Group = group
@@ -391,11 +393,11 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		roles[s.ID] = rule.role(ask).assumedBy(ask.Who)
 		approvals[ask.Stack] = toRequest(a.policy.Approvals(ask)...)
 		if i < audit.MaxStacks {
-			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &run.Role{}).ARN})
+			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &acting.Role{}).ARN})
 		}
 	}
 	if denied.HasErrors() {
-		return run.Request{}, denied
+		return request.Request{}, denied
 	}
 	sub.Options.Policies = slices.Concat(a.policy.Plans, sub.Options.Policies)
 	sub.Options.CloudControl = slices.Concat(a.policy.CloudControl, sub.Options.CloudControl)
@@ -412,7 +414,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		req.Stacks[i].Approval = approvals[s.StackRef]
 	}
 	if err := a.admitDrift(&req); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	a.admitMoves(&req)
 	err = a.admitGroup(ctx, &req)

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/sessionname"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -79,7 +78,7 @@ func (a Approval) ttl() time.Duration {
 func (p Policy) Approvals(a Ask) (needed []*Approval) {
 	deciding := slices.Index(p.Explain(a), "")
 	a.Role = ""
-	a.Options = run.Options{Group: stackgroup.Spec{Preview: a.Options.Group.Preview}}
+	a.Options = request.Options{Group: stackgroup.Spec{Preview: a.Options.Group.Preview}}
 	for i, reason := range p.Explain(a)[:deciding+1] {
 		if reason == "" && p.Rules[i].Approval != nil {
 			needed = append(needed, p.Rules[i].Approval)

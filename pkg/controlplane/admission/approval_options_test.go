@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -40,7 +40,7 @@ func turnOn(v reflect.Value) {
 
 func TestAskingForMoreNeverMeansLessReview(t *testing.T) {
 	const role = "arn:aws:iam::111111111111:role/wide"
-	options := append(slices.Sorted(maps.Keys(option.Guarded(run.Options{}))), "*")
+	options := append(slices.Sorted(maps.Keys(option.Guarded(request.Options{}))), "*")
 	rule := rapid.Custom(func(t *rapid.T) Rule {
 		return Rule{
 			Principals: []string{"*"}, Stacks: []string{"*"}, Options: rapid.SliceOf(rapid.SampledFrom(options)).Draw(t, "options"),

@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -118,8 +119,8 @@ func (a *archive) rootCause(err error) error {
 
 // upload returns the S3 key, version and digest of the uploaded zip file. They are stored with the request, so that the file can be opened
 // again later.
-func (a *archive) upload() *run.Upload {
-	return &run.Upload{UploadRef: run.UploadRef{Key: a.object.Ref.Key, Version: a.object.Ref.Version}, Digest: a.reader.Digest(), Computed: a.computed}
+func (a *archive) upload() *request.Upload {
+	return &request.Upload{UploadRef: execution.UploadRef{Key: a.object.Ref.Key, Version: a.object.Ref.Version}, Digest: a.reader.Digest(), Computed: a.computed}
 }
 
 // indexKey returns the S3 key for an archive's index, which lists the archive's files. The control plane computes and stores the index if
@@ -139,7 +140,7 @@ func (d *Desk) storeIndex(ctx context.Context, runID string, a *archive) error {
 	return nil
 }
 
-func (d *Desk) source(req run.Request) *source {
+func (d *Desk) source(req request.Request) *source {
 	return &source{admitter: d, runID: cmp.Or(req.Root, req.RunID), from: *req.Upload, images: req.Images}
 }
 
@@ -147,7 +148,7 @@ func (d *Desk) source(req run.Request) *source {
 type source struct {
 	admitter *Desk
 	runID    string
-	from     run.Upload
+	from     request.Upload
 	// separate is true if the archive has only one asset. An archive without files then stands for an empty directory.
 	separate bool
 	// images lists the container images that were uploaded separately from the zip file. It maps an asset ID to the digest of the image's

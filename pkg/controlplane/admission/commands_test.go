@@ -3,7 +3,7 @@ package admission
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -14,7 +14,7 @@ func TestAnAsteriskAllowsEveryCommandExceptApproving(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	check := func(who string, command runlog.Command, options run.Options, want bool) {
+	check := func(who string, command runlog.Command, options request.Options, want bool) {
 		t.Helper()
 		_, no := p.Decide(Ask{Who: Who{Principal: who}, Command: command, Stack: runlog.StackRef{Name: "web"}, Options: options})
 		if (no == nil) != want {
@@ -23,11 +23,11 @@ func TestAnAsteriskAllowsEveryCommandExceptApproving(t *testing.T) {
 	}
 	for _, name := range knownCommands() {
 		command := runlog.Command(name)
-		check("AIDATEAM", command, run.Options{}, command != CommandApprove)
-		check("AIDALEAD", command, run.Options{}, true)
+		check("AIDATEAM", command, request.Options{}, command != CommandApprove)
+		check("AIDALEAD", command, request.Options{}, true)
 	}
-	check("AIDATEAM", runlog.CommandDeploy, run.Options{ImportExisting: true}, true)
-	check("AIDATEAM", runlog.CommandDeploy, run.Options{NoRollback: true}, false)
-	check("AIDATEAM", "*", run.Options{}, false)
-	check("AIDATEAM", "unknown", run.Options{}, false)
+	check("AIDATEAM", runlog.CommandDeploy, request.Options{ImportExisting: true}, true)
+	check("AIDATEAM", runlog.CommandDeploy, request.Options{NoRollback: true}, false)
+	check("AIDATEAM", "*", request.Options{}, false)
+	check("AIDATEAM", "unknown", request.Options{}, false)
 }

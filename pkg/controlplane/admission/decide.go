@@ -8,8 +8,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -38,7 +39,7 @@ type Ask struct {
 	// Of is the command that is being planned or cancelled, if Command is "plan" or "cancel".
 	Of      runlog.Command
 	Stack   runlog.StackRef
-	Options run.Options
+	Options request.Options
 	// Role is the ARN of the IAM role that the caller wants the command to run under. If it is "", the admission policy chooses the role.
 	Role string
 	// Own is the ID of the AWS account in which the control plane (the service that runs the deploys) is installed.
@@ -60,12 +61,7 @@ func (a Ask) migrated() string {
 // changesControlPlane reports whether a request would change a stack deployed by `slipway bootstrap`. To allow such a change, a rule must
 // list the stack by its exact name.
 func (a Ask) changesControlPlane() bool {
-	return a.Stack.Account == a.Own && descriptor.IsOwnStack(a.Stack.Name) && Changes(a.Command)
-}
-
-// Changes reports whether a command can change a stack or its state. Other commands never wait for an approval.
-func Changes(command runlog.Command) bool {
-	return tasks.Changes(command)
+	return a.Stack.Account == a.Own && descriptor.IsOwnStack(a.Stack.Name) && tasks.Changes(a.Command)
 }
 
 // condition is one requirement that a rule of the admission policy must meet to allow a request, such as allowing the stack's region.
@@ -124,7 +120,7 @@ func (p Policy) Explain(a Ask) []string {
 
 // Decide checks a request against the policy. If the request is allowed, it returns the role to assume, or nil for the control plane's own
 // permissions. Otherwise it returns a diagnostic that says what is missing, without revealing other callers' rules.
-func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
+func (p Policy) Decide(a Ask) (*acting.Role, *diag.Diagnostic) {
 	r, no := p.ruleFor(a)
 	if no != nil {
 		return nil, no
@@ -188,11 +184,11 @@ func (p Policy) covers(a Ask) bool {
 
 // assumedBy returns the arguments for assuming the IAM role r on behalf of a caller: its ARN, the external ID and, if enabled, the source
 // identity. It returns nil if r is nil.
-func (r *Role) assumedBy(who Who) *run.Role {
+func (r *Role) assumedBy(who Who) *acting.Role {
 	if r == nil {
 		return nil
 	}
-	role := &run.Role{ARN: r.ARN, ExternalID: r.ExternalID}
+	role := &acting.Role{ARN: r.ARN, ExternalID: r.ExternalID}
 	if r.SourceIdentity {
 		role.SourceIdentity = sourceIdentity(who.String())
 	}
@@ -280,6 +276,6 @@ func describeCommand(a Ask) string {
 func denied(a Ask, why string) *diag.Diagnostic {
 	return &diag.Diagnostic{
 		Severity: diag.Error, Code: codes.NotAdmitted, Stack: a.Stack.Name, Summary: "the control plane does not allow this", Detail: why,
-		Next: "An administrator of the control plane can add a rule to " + PolicyKey + ". Your ID in that file is " + a.Who.String() + ".",
+		Next: "An administrator of the control plane can add a rule to " + layout.PolicyKey + ". Your ID in that file is " + a.Who.String() + ".",
 	}
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -23,7 +22,7 @@ func (a Ask) as(command runlog.Command) Ask {
 }
 
 // admitDrift adds the terms of a revert to the stacks of a request. It refuses a caller who may not check one of them for drift.
-func (a *uploadAdmission) admitDrift(req *run.Request) error {
+func (a *uploadAdmission) admitDrift(req *request.Request) error {
 	o := &req.Options
 	if o.OnDrift != "" && !request.IsOnDrift(o.OnDrift) {
 		return rejection("invalid_submission", "the option onDrift can't be "+clip(o.OnDrift), "", "Use warn, fail or revert.")
@@ -60,7 +59,7 @@ func withRevert(own, ofRevert *request.Approval) *request.Approval {
 }
 
 // approvalsWithRevert adds the approvals of a revert to those of approvalsFor, if the plans of a stack have one.
-func (p Policy) approvalsWithRevert(req run.Request, ask Ask, plans []plan.StackView) []*Approval {
+func (p Policy) approvalsWithRevert(req request.Request, ask Ask, plans []plan.StackView) []*Approval {
 	own := p.approvalsFor(req, ask, plans)
 	ofRevert := p.Approvals(ask.as(tasks.DriftRevert))
 	if len(ofRevert) == 0 || !planrisk.RevertsDrift(plans) {

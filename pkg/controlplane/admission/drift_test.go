@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -15,10 +14,10 @@ func TestOnDriftNeedsWhatTheSeparateCommandsNeed(t *testing.T) {
 	rule := func(command string, needed *Approval) Rule {
 		return Rule{Principals: []string{"ann"}, Stacks: []string{"App"}, Commands: []string{command}, Approval: needed}
 	}
-	admit := func(onDrift string, rules ...Rule) (*uploadAdmission, run.Request, error) {
+	admit := func(onDrift string, rules ...Rule) (*uploadAdmission, request.Request, error) {
 		a := &uploadAdmission{admitter: &Desk{Account: stack.Account}, policy: Policy{Rules: append(rules, rule("deploy", nil))}}
 		a.uploadKey.who.Principal = "ann"
-		req := run.Request{Command: runlog.CommandDeploy, Stacks: []request.Stack{{StackRef: stack}}, Options: run.Options{OnDrift: onDrift, SkipLiveReads: true}}
+		req := request.Request{Command: runlog.CommandDeploy, Stacks: []request.Stack{{StackRef: stack}}, Options: request.Options{OnDrift: onDrift, SkipLiveReads: true}}
 		err := a.admitDrift(&req)
 		return a, req, err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -140,7 +141,7 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 }
 
 func TestEachGuardedOptionIsRefusedUnlessARuleNamesIt(t *testing.T) {
-	for option := range option.Guarded(run.Options{}) {
+	for option := range option.Guarded(request.Options{}) {
 		value := cmp.Or(map[string]string{"recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}[option], "true")
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "web"}}
 		if err := decodeStrict([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {
@@ -173,7 +174,7 @@ func TestOnlyARuleThatNamesAControlPlanesStackLetsCallersChangeIt(t *testing.T) 
 	named.Rules[0].Stacks = []string{"SlipwayControlPlane-blue"}
 	for _, command := range knownCommands() {
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.Command(command), Stack: runlog.StackRef{Name: "SlipwayControlPlane-blue"}}
-		if _, no := Open().Decide(ask); (no != nil) != Changes(ask.Command) {
+		if _, no := Open().Decide(ask); (no != nil) != tasks.Changes(ask.Command) {
 			t.Errorf("the pattern * decides on %s: %v", command, no)
 		}
 		if _, no := named.Decide(ask); no != nil {

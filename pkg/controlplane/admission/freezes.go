@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -16,7 +17,7 @@ import (
 
 // checkFreezes refuses a request that the rules have allowed, if it may change a frozen stack. It is not for the requests of a rollout,
 // which become known as reverts only after they are built. The engine's gate checks those.
-func (a *uploadAdmission) checkFreezes(req run.Request) error {
+func (a *uploadAdmission) checkFreezes(req request.Request) error {
 	if freeze.Exempt(req) {
 		return nil
 	}
@@ -35,7 +36,7 @@ func (a *uploadAdmission) checkFreezes(req run.Request) error {
 
 // freezeOfWaiting returns the freeze during which a run can't be approved, or nil. req is the request of the run's deployment.
 // A freeze of any stack counts, whoever reviews that stack, because the gate would refuse the whole run.
-func (a *uploadAdmission) freezeOfWaiting(h runlog.Header, req run.Request, asked approval.Request) *freeze.Match {
+func (a *uploadAdmission) freezeOfWaiting(h runlog.Header, req request.Request, asked approval.Request) *freeze.Match {
 	if freeze.Exempt(req) {
 		return nil
 	}

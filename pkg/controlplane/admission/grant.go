@@ -7,6 +7,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -39,7 +42,7 @@ func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 		return nil, err
 	}
 	policy.Rules = slices.DeleteFunc(policy.Rules, func(r Rule) bool { return !r.matchesCaller(p.who) })
-	g := &Grant{uploadAdmission{admitter: d, policy: policy, ref: run.UploadRef{Key: key}, uploadKey: p}}
+	g := &Grant{uploadAdmission{admitter: d, policy: policy, ref: execution.UploadRef{Key: key}, uploadKey: p}}
 	if len(policy.Rules) == 0 {
 		return nil, g.denied("no rule of this control plane's policy is for " + p.who.String())
 	}
@@ -95,19 +98,19 @@ func (g *Grant) Origin(origin string) error {
 
 // Function checks that the rollout's sender may invoke a Lambda function in an account, and returns the IAM role to invoke it with.
 // The role parameter requests a specific role. If it is "", the admission policy chooses one.
-func (g *Grant) Function(arn, account, role string) (run.Role, error) {
+func (g *Grant) Function(arn, account, role string) (acting.Role, error) {
 	for _, r := range g.a.policy.Rules {
 		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
 			return *found.assumedBy(g.a.uploadKey.who), nil
 		}
 	}
-	return run.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
+	return acting.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
 }
 
 // Request builds the deploy engine's request for one step of a rollout (a staged deploy to several environments), with the permissions in
 // g. s names the cloud assembly and the stacks. sub holds the command and the stack parameters. Environment-agnostic stacks go to the given
 // account.
-func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (run.Request, error) {
+func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, account string) (request.Request, error) {
 	a := g.a
 	a.runID = s.RunID
 	a.account = account
@@ -118,7 +121,7 @@ func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, a
 }
 
 // RequestFrom is like Request, but takes the assembly as an argument instead of reading it from an upload. The run publishes no assets.
-func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submission, sub run.Submission, account string) (run.Request, error) {
+func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submission, sub run.Submission, account string) (request.Request, error) {
 	a := g.a
 	a.runID = s.RunID
 	a.account = account
@@ -127,7 +130,7 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	a.startAudit(s.Caller, sub)
 	stacks, err := s.stacksIn(asm, sub.Command)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	req, err := a.request(ctx, asm, stacks, sub, s.Region, s.Role)
 	return req, asRejection(err)
@@ -154,14 +157,14 @@ func (g *Grant) Assembly(ctx context.Context, digest string, use func(*assembly.
 
 // Role returns the IAM role that the admission policy assigns to the command in ask, or an error if g's caller may not run the command. The
 // zero Role means that no role is assumed, and the control plane uses its own permissions.
-func (g *Grant) Role(ask Ask) (run.Role, error) {
+func (g *Grant) Role(ask Ask) (acting.Role, error) {
 	ask.Who = g.a.uploadKey.who
 	ask.Own = g.a.admitter.Account
 	role, no := g.a.policy.Decide(ask)
 	if no != nil {
-		return run.Role{}, diag.Diagnostics{*no}
+		return acting.Role{}, diag.Diagnostics{*no}
 	}
-	return *cmp.Or(role, &run.Role{}), nil
+	return *cmp.Or(role, &acting.Role{}), nil
 }
 
 // Covers reports whether any rule of the admission policy matches both g's caller and the stack, regardless of the command.

@@ -3,7 +3,7 @@ package admission
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -14,7 +14,7 @@ func TestImportsAndRecreationsInADeployNeedTheirOwnPermission(t *testing.T) {
 		{Principals: all, Stacks: all, Options: []string{"recreateVia"}},
 		{Principals: all, Stacks: all, Commands: []string{"deploy", "import"}},
 	}}
-	for want, options := range map[int]run.Options{1: {Recreate: []string{"A"}}, 2: {ImportExisting: true}} {
+	for want, options := range map[int]request.Options{1: {Recreate: []string{"A"}}, 2: {ImportExisting: true}} {
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "web"}, Options: options}
 		for i, refusal := range p.Explain(ask) {
 			if (refusal == "") != (i == want) {

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/appsettings"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -23,56 +24,56 @@ import (
 
 // inbox builds the deploy request for a cloud assembly that was uploaded to an inbox (an S3 prefix where every upload starts a deploy).
 // The options come from the file slipway.json in the archive, and else from the settings that `slipway synth` has put there.
-func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
+func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 	if a.command != runlog.CommandDeploy {
-		return run.Request{}, rejection("invalid_submission", "an inbox is for deploys", "the run is a "+string(a.command), "")
+		return request.Request{}, rejection("invalid_submission", "an inbox is for deploys", "the run is a "+string(a.command), "")
 	}
 	arch, err := a.admitter.open(ctx, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	if arch.reader.Digest() == "" {
 		if err := arch.reader.Compute(ctx); err != nil {
-			return run.Request{}, err
+			return request.Request{}, err
 		}
 		arch.computed = true
 		if err := a.admitter.storeIndex(ctx, a.runID, arch); err != nil {
-			return run.Request{}, err
+			return request.Request{}, err
 		}
 	}
 	if err := arch.checkRoot(); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	asm, err := arch.assembly()
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	settings, outdated, err := arch.settings(asm)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	o, err := arch.options(settings)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	if o.Commit != "" && audit.Commit(o.Commit) == "" {
-		return run.Request{}, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit",
+		return request.Request{}, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit",
 			"Use the output of `git rev-parse HEAD`.")
 	}
 	patterns := collections.Map(o.Stacks, func(pattern string) string { return assembly.ExpandStage(asm.Stacks, pattern) })
 	stacks, _, err := assembly.Select(asm, patterns, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
 	sub.SourceURL = settings.SourceURL
 	a.startAudit("", sub)
 	if err := rejectPlaintextSecrets(stacks, o.Parameters); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	warnings, err := checkFindings(stacks, o)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	// A role works only in its own account, so it also says where the stacks without an account go.
 	a.account = Role{ARN: o.Role}.account()
@@ -163,7 +164,7 @@ func (a *archive) settings(asm *assembly.Assembly) (appsettings.File, diag.Diagn
 
 // options returns the options of the upload. Each key of the archive's slipway.json overrides the app's setting, also with an empty value.
 func (a *archive) options(app appsettings.File) (Options, error) {
-	o, err := a.overriding(Options{Commit: app.Commit, Options: run.Options{StackNameTag: app.StackNameTag, MoreSmallStacks: true}})
+	o, err := a.overriding(Options{Commit: app.Commit, Options: request.Options{StackNameTag: app.StackNameTag, MoreSmallStacks: true}})
 	// The decoder would merge a map, so the collections get their defaults afterwards.
 	if o.Options.Tags == nil {
 		o.Options.Tags = app.Tags

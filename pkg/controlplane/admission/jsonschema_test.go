@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 func TestJSONSchemas(t *testing.T) {
@@ -30,7 +31,7 @@ func TestJSONSchemas(t *testing.T) {
 		}
 	}
 	policy.Properties["freezes"].Items.Required = []string{"reason", "until"}
-	shapes.Keep(t, "policy-file", "A control plane's "+PolicyKey, policy)
+	shapes.Keep(t, "policy-file", "A control plane's "+layout.PolicyKey, policy)
 
 	options := shapes.Of(t, Options{}, o)
 	options.Required, options.Properties["version"].Enum = []string{"version"}, []any{submissionVersion}

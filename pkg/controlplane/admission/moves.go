@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -15,7 +14,7 @@ import (
 )
 
 // writesMoves reports whether a request is that of `slipway refactor --write`, which changes no state.
-func writesMoves(command runlog.Command, o run.Options) bool {
+func writesMoves(command runlog.Command, o request.Options) bool {
 	var in tasks.RefactorInput
 	return command == tasks.Refactor && o.Task != nil && o.Task.DryRun && decodeStrict(o.Task.Input, &in) == nil && in.Write
 }
@@ -36,12 +35,12 @@ func (p Policy) judgedAs(a Ask) Ask {
 // admitMoves decides whether the caller may move the resources of the request's stacks, and of those that the app's file of moves connects
 // to them. Only the plan shows which moves are due, so the engine enforces the decisions. A preview needs none, because it moves resources
 // only among its own stacks.
-func (a *uploadAdmission) admitMoves(req *run.Request) {
+func (a *uploadAdmission) admitMoves(req *request.Request) {
 	if !req.Moves.HasEntries() || req.Options.Group.Preview {
 		return
 	}
 	req.Moves.Rights = map[string]request.MoveRights{}
-	own := collections.Map(req.Stacks, func(s run.StackRequest) runlog.StackRef { return s.StackRef })
+	own := collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef })
 	for stack := range req.Moves.Resolve().Connected(own) {
 		req.Moves.Rights[stack.String()] = a.moveRights(*req, stack)
 	}
@@ -57,7 +56,7 @@ func (a *uploadAdmission) admitMoves(req *run.Request) {
 }
 
 // moveRights returns what the caller's rules say about a refactor of a stack. If the request only shows moves, a rule for plans is enough.
-func (a *uploadAdmission) moveRights(req run.Request, stack runlog.StackRef) request.MoveRights {
+func (a *uploadAdmission) moveRights(req request.Request, stack runlog.StackRef) request.MoveRights {
 	ask := Ask{Who: a.uploadKey.who, Command: tasks.Refactor, Stack: stack, Own: a.admitter.Account}
 	onlyShows := req.Command == runlog.CommandPlan || writesMoves(req.Command, req.Options)
 	_, no := a.policy.ruleFor(ask)
@@ -78,13 +77,13 @@ func (a *uploadAdmission) moveRights(req run.Request, stack runlog.StackRef) req
 
 // approvalsFor returns the approvals that a stack of a waiting run needs. A due move needs those of a refactor, whatever else its plans have.
 // Without a rule for that command, it needs all those of the deploy.
-func (p Policy) approvalsFor(req run.Request, ask Ask, plans []plan.StackView) []*Approval {
+func (p Policy) approvalsFor(req request.Request, ask Ask, plans []plan.StackView) []*Approval {
 	own := p.Approvals(ask)
 	moving := slices.ContainsFunc(plans, func(v plan.StackView) bool { return slices.ContainsFunc(v.Changes, plancheck.Moves) })
 	if !moving || req.Options.Group.Preview {
 		return dueFor(own, plans)
 	}
-	if !slices.ContainsFunc(req.Stacks, func(s run.StackRequest) bool { return s.StackRef == ask.Stack }) {
+	if !slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.StackRef == ask.Stack }) {
 		own = nil
 	}
 	refactor := Ask{Who: ask.Who, Command: tasks.Refactor, Stack: ask.Stack, Own: ask.Own}

@@ -32,6 +32,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -41,9 +42,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
-
-// PolicyKey is the key of the admission policy in the state bucket.
-const PolicyKey = layout.PolicyKey
 
 // policyVersion is the format version of the admission policy that this release supports.
 const policyVersion = 1
@@ -148,14 +146,14 @@ func knownCommands() []string {
 // plane's own account. Uploads to inboxes are not allowed.
 func Open() Policy {
 	return Policy{Version: policyVersion, Rules: []Rule{{
-		Name: "there is no " + PolicyKey, Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
+		Name: "there is no " + layout.PolicyKey, Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
 		Origins: []string{"https://*"},
 	}}}
 }
 
 // ReadPolicy reads the stored policy. If the policy is invalid, it returns diag.Diagnostics, so that no request is allowed.
 func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) {
-	obj, err := objects.Get(ctx, PolicyKey)
+	obj, err := objects.Get(ctx, layout.PolicyKey)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return Open(), nil
 	}
@@ -166,7 +164,7 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 	if err != nil {
 		return Policy{}, diag.Diagnostics{{
 			Severity: diag.Error, Code: "invalid_admission_policy", Summary: "this control plane admits nothing: its policy can't be used", Detail: err.Error(),
-			Next: "An administrator of the control plane has to correct " + PolicyKey + " in its state bucket.",
+			Next: "An administrator of the control plane has to correct " + layout.PolicyKey + " in its state bucket.",
 		}}
 	}
 	return p, nil
@@ -218,7 +216,7 @@ func (r Rule) check() error {
 			return fmt.Errorf("there is no command %q", c)
 		}
 	}
-	known := option.Guarded(run.Options{})
+	known := option.Guarded(request.Options{})
 	for _, o := range r.Options {
 		if _, ok := known[o]; !ok && o != "*" {
 			return fmt.Errorf("there is no option %q to allow", o)

@@ -4,7 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -95,7 +96,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func arnOf(r *run.Role) string {
+func arnOf(r *acting.Role) string {
 	if r == nil {
 		return ""
 	}
@@ -103,7 +104,7 @@ func arnOf(r *run.Role) string {
 }
 
 func TestWithoutAPolicyTheOwnAccountIsOpenToCallersAndNoInboxIs(t *testing.T) {
-	ask := Ask{Who: Who{Principal: "AIDAX"}, Command: runlog.CommandDestroy, Own: own, Stack: runlog.StackRef{Account: own, Region: "eu-west-1", Name: "any"}, Options: run.Options{Force: true}}
+	ask := Ask{Who: Who{Principal: "AIDAX"}, Command: runlog.CommandDestroy, Own: own, Stack: runlog.StackRef{Account: own, Region: "eu-west-1", Name: "any"}, Options: request.Options{Force: true}}
 	if _, no := Open().Decide(ask); no != nil {
 		t.Errorf("got the denial %v, want the request allowed", no)
 	}

@@ -8,9 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
@@ -60,7 +63,7 @@ func (a Ask) previewConditions() []condition {
 			{func(r Rule) bool { return r.Previews != nil }, "it does not allow previews", none + "previews"},
 			{func(r Rule) bool { return r.Previews != nil && group.Life() <= r.Previews.maxTTL() }, "it does not allow " + long, none + long},
 		}
-	case group.Preview && removesChanges(a.Command), !Changes(a.Command):
+	case group.Preview && removesChanges(a.Command), !tasks.Changes(a.Command):
 		return nil
 	}
 	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
@@ -102,9 +105,9 @@ func (a *uploadAdmission) impliedPreview(ctx context.Context, sub run.Submission
 // admitGroup checks what a deploy does to stacks that it does not deploy. If it prunes (destroys) a stack that is empty or has left its
 // group, a rule must allow destroying that stack. If the group is a preview, the deploy postpones the expiry of all its stacks, so the
 // caller needs a rule for each of them.
-func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) error {
+func (a *uploadAdmission) admitGroup(ctx context.Context, req *request.Request) error {
 	group := req.Options.Group
-	prunes := slices.ContainsFunc(req.Stacks, func(s run.StackRequest) bool { return s.Part.Pruned })
+	prunes := slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Part.Pruned })
 	if (group.Name == "" && !prunes) || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {
 		return nil
 	}
@@ -131,7 +134,7 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 		if s.Part.Pruned && i < audit.MaxStacks {
 			// An empty stack is listed already, with the role of a deploy.
 			a.audit.Stacks = slices.DeleteFunc(a.audit.Stacks, func(listed runlog.AuditedStack) bool { return listed.StackRef == s.StackRef })
-			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
+			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &acting.Role{}).ARN})
 		}
 	}
 	if refused != nil || !group.Preview {
@@ -140,7 +143,7 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 	e := a.admitter.Engine
 	all, err := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}.Read(ctx)
 	for _, member := range all[group.Name].Stacks {
-		extend := Ask{Who: deploy.Who, Command: req.Command, Of: req.Of, Stack: member.StackRef, Options: run.Options{Group: group}, Own: deploy.Own}
+		extend := Ask{Who: deploy.Who, Command: req.Command, Of: req.Of, Stack: member.StackRef, Options: request.Options{Group: group}, Own: deploy.Own}
 		if _, no := a.policy.ruleFor(extend); no != nil {
 			return rejection(codes.NotAdmitted, "the name "+group.Name+" is taken", "its group has a stack for which your rules don't allow this preview",
 				"Choose another name.")
@@ -151,7 +154,7 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 
 // forStack returns a copy of the request that applies to the given stack. If the deploy prunes (removes) that stack, the copy's command is
 // "destroy".
-func (a Ask) forStack(s run.StackRequest) Ask {
+func (a Ask) forStack(s request.Stack) Ask {
 	a.Stack = s.StackRef
 	switch {
 	case !s.Part.Pruned:

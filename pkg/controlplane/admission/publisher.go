@@ -29,7 +29,7 @@ type Publisher struct {
 var _ run.UploadPublisher = (*Publisher)(nil)
 
 // PublishUpload implements run.UploadPublisher.
-func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
+func (p *Publisher) PublishUpload(ctx context.Context, req request.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
 	var admitted request.Asset
 	if i := slices.IndexFunc(req.Assets, func(r request.Asset) bool { return r.Asset.ID == a.ID && r.Asset.Path == a.Path }); i >= 0 {
 		admitted = req.Assets[i]

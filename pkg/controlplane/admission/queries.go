@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -30,7 +31,7 @@ func (*Desk) Handles(command runlog.Command) bool {
 
 // Answer implements run.Queries. It handles a command that deploys nothing, such as listing stacks or approving a run. It writes the
 // response to S3 for the caller, in the Task field of a Report. If the command approves or rejects a run, it returns that run's ID.
-func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (changed string, err error) {
+func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (changed string, err error) {
 	a, sub, err := d.query(ctx, runID, command, ref)
 	if err != nil {
 		return "", err
@@ -56,11 +57,11 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	if err != nil {
 		return "", fmt.Errorf("encoding the response of run %s: %w", runID, err)
 	}
-	return changed, d.Reports.Finished(ctx, run.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
+	return changed, d.Reports.Finished(ctx, request.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
 }
 
 // query reads the admission policy and the caller's uploaded request. It serves the commands that deploy nothing, such as cancel.
-func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*uploadAdmission, Submission, error) {
+func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (*uploadAdmission, Submission, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok || p.who.Principal == "" {
 		return nil, Submission{}, rejection(codes.NotAdmitted, "the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
@@ -76,9 +77,9 @@ func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, 
 
 // requestOf returns the stored request of the earlier run whose ID is sub.Run, such as a deploy to cancel or approve. If that run does not
 // exist, it returns the error passed as unknown.
-func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (run.Request, error) {
+func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (request.Request, error) {
 	if !run.ValidRunID(sub.Run) {
-		return run.Request{}, unknown
+		return request.Request{}, unknown
 	}
 	req, err := d.Engine.Request(ctx, sub.Run)
 	if errors.Is(err, objectstore.ErrNotFound) {
@@ -88,7 +89,7 @@ func (d *Desk) requestOf(ctx context.Context, sub Submission, unknown error) (ru
 }
 
 // Cancellation implements run.Admission.
-func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef) (target, by string, err error) {
+func (d *Desk) Cancellation(ctx context.Context, runID string, ref execution.UploadRef) (target, by string, err error) {
 	a, sub, err := d.query(ctx, runID, runlog.CommandCancel, ref)
 	if err != nil {
 		return "", "", err

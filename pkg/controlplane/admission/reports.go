@@ -66,7 +66,7 @@ type Reports struct {
 var _ run.Reports = (*Reports)(nil)
 
 // Planned implements run.Reports.
-func (r *Reports) Planned(ctx context.Context, req run.Request, views []plan.StackView) error {
+func (r *Reports) Planned(ctx context.Context, req request.Request, views []plan.StackView) error {
 	report := Report{RunID: req.RunID, Plans: views, Present: presentAssets(req), SecurityGroups: map[int]map[string]string{}}
 	for i, v := range views {
 		if len(v.SecurityGroups) > 0 {
@@ -80,21 +80,21 @@ func (r *Reports) Planned(ctx context.Context, req run.Request, views []plan.Sta
 }
 
 // Deployed implements run.Reports.
-func (r *Reports) Deployed(ctx context.Context, req run.Request, runID string, outputs map[string]any) error {
+func (r *Reports) Deployed(ctx context.Context, req request.Request, runID string, outputs map[string]any) error {
 	return r.write(ctx, req, Report{RunID: runID, Outputs: outputs})
 }
 
 // Failed writes the detail of a run's failure.
-func (r *Reports) Failed(ctx context.Context, req run.Request, runID, detail string) error {
+func (r *Reports) Failed(ctx context.Context, req request.Request, runID, detail string) error {
 	return r.write(ctx, req, Report{RunID: runID, Failure: detail})
 }
 
 // Finished writes the result of a command such as `slipway state pull` to S3, as a Report for the caller.
-func (r *Reports) Finished(ctx context.Context, req run.Request, report request.TaskReport) error {
+func (r *Reports) Finished(ctx context.Context, req request.Request, report request.TaskReport) error {
 	return r.write(ctx, req, Report{RunID: req.RunID, Task: report})
 }
 
-func (r *Reports) write(ctx context.Context, req run.Request, report Report) error {
+func (r *Reports) write(ctx context.Context, req request.Request, report Report) error {
 	p, ok := parseUploadKey(req.From)
 	if !ok || p.who.Principal == "" {
 		return nil

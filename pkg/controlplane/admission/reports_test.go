@@ -7,7 +7,7 @@ import (
 
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
@@ -23,7 +23,7 @@ func (l *lastReport) PutObject(_ context.Context, in *sdk.PutObjectInput, _ ...f
 func TestTheReportOfAPlanHasTheNamesOfItsSecurityGroups(t *testing.T) {
 	written := &lastReport{}
 	plans := []plan.StackView{{Stack: "Data"}, {Stack: "Web", SecurityGroups: map[string]string{"sg-1": "Bastion/Admin"}}}
-	req := run.Request{RunID: "1", From: layout.UploadsPrefix + "caller/request.json"}
+	req := request.Request{RunID: "1", From: layout.UploadsPrefix + "caller/request.json"}
 	if err := (&Reports{API: written}).Planned(t.Context(), req, plans); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -116,13 +116,13 @@ func digestOf(runID string, stacks []runlog.StackRef) string {
 
 // reviewable returns the stacks that the caller may review. It uses the current policy, so that an approver who has been removed from the
 // policy can't approve runs that were already waiting. completed has those that need nobody else after this caller.
-func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (mine, completed []runlog.StackRef, err error) {
+func (a *uploadAdmission) reviewable(req request.Request, asked approval.Request) (mine, completed []runlog.StackRef, err error) {
 	from, _ := parseUploadKey(req.From) // an error can be ignored, because an invalid key yields a caller that no rule matches
 	me := a.uploadKey.who.Principal
 	why := "it needs no approval"
 	for _, s := range asked.Stacks {
 		ask := Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.admitter.Account}
-		if slices.ContainsFunc(req.Stacks, func(other run.StackRequest) bool { return other.StackRef == s && other.Part.Pruned }) {
+		if slices.ContainsFunc(req.Stacks, func(other request.Stack) bool { return other.StackRef == s && other.Part.Pruned }) {
 			ask.Command = runlog.CommandDestroy
 		}
 		due := a.policy.approvalsWithRevert(req, ask, planrisk.Family(asked.Plans, s))

@@ -3,7 +3,7 @@ package admission
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -18,7 +18,7 @@ func TestARoleNameAppliesOnlyToListedAccounts(t *testing.T) {
 	}
 	for account, allowed := range map[string]bool{"111111111111": true, "222222222222": true, "333333333333": false} {
 		role, refusal := p.Decide(Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Account: account, Name: "web"}, Own: account})
-		want := run.Role{ARN: "arn:aws:iam::" + account + ":role/team/deploy", ExternalID: "made-up"}
+		want := acting.Role{ARN: "arn:aws:iam::" + account + ":role/team/deploy", ExternalID: "made-up"}
 		if (refusal == nil) != allowed || allowed && *role != want {
 			t.Errorf("account %s gets %v, %v; want it allowed: %t", account, role, refusal, allowed)
 		}

@@ -3,6 +3,7 @@ package admission
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -11,7 +12,7 @@ import (
 // Scheduled returns the IAM role for a scheduled drift check of a stack. Such a check has no caller, so the principals of the rules are
 // ignored. The role comes from the first rule that allows drift detection on the stack, or else from the first that allows deploying it. ok
 // is false if neither exists. The "own" parameter is the control plane's account.
-func (p Policy) Scheduled(stack runlog.StackRef, own string) (role *run.Role, ok bool) {
+func (p Policy) Scheduled(stack runlog.StackRef, own string) (role *acting.Role, ok bool) {
 	anybody := Policy{Rules: slices.Clone(p.Rules)}
 	for i := range anybody.Rules {
 		anybody.Rules[i].Principals = []string{"*"}

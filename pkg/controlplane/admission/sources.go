@@ -13,8 +13,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -23,7 +23,7 @@ const lookupsAtOnce = 32
 
 // locateSources records where the source of each asset of a caller's request is. It is in the assembly's archive, among the uploaded images
 // or in an archive of its own, or else the caller has omitted it.
-func (d *Desk) locateSources(ctx context.Context, arch *archive, req *run.Request) error {
+func (d *Desk) locateSources(ctx context.Context, arch *archive, req *request.Request) error {
 	separate, err := arch.reader.Separate()
 	if err != nil {
 		return arch.rootCause(err)
@@ -57,7 +57,7 @@ func (d *Desk) locateSources(ctx context.Context, arch *archive, req *run.Reques
 // currentVersion returns the version of a caller's archive, or nil if the archive has expired. A run that waits can still read that version
 // after the archive has expired or was overwritten.
 func (d *Desk) currentVersion(ctx context.Context, who, digest string) (*request.Upload, error) {
-	ref := run.UploadRef{Key: ArchiveKey(who, digest)}
+	ref := execution.UploadRef{Key: ArchiveKey(who, digest)}
 	out, err := d.Bucket.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &d.Name, Key: &ref.Key, ExpectedBucketOwner: &d.Account})
 	if awscall.Status(err) == http.StatusNotFound {
 		return nil, nil
@@ -73,7 +73,7 @@ func (d *Desk) currentVersion(ctx context.Context, who, digest string) (*request
 
 // mayFindAssets reports whether a plan may tell its caller which assets are published. An asset's destination can name any object that
 // the stack's role can see, so the caller must be allowed the deploy, which would tell the same.
-func (a *uploadAdmission) mayFindAssets(req run.Request) bool {
+func (a *uploadAdmission) mayFindAssets(req request.Request) bool {
 	return req.Command == runlog.CommandPlan && !slices.ContainsFunc(req.Stacks, func(s request.Stack) bool {
 		_, no := a.policy.Decide(Ask{
 			Who: a.uploadKey.who, Command: runlog.CommandDeploy, Stack: s.StackRef, Options: req.Options, Role: req.RoleAsked, Own: a.admitter.Account,
@@ -83,7 +83,7 @@ func (a *uploadAdmission) mayFindAssets(req run.Request) bool {
 }
 
 // presentAssets returns the IDs of the assets whose sources none of a plan's environments needs.
-func presentAssets(req run.Request) []string {
+func presentAssets(req request.Request) []string {
 	needed := map[string]bool{}
 	for _, a := range req.Assets {
 		needed[a.Asset.ID] = needed[a.Asset.ID] || !a.Present || a.Disputed

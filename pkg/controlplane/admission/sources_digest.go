@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -26,7 +25,7 @@ var errPacked = errors.New("the image is in a tar file")
 // content. The content is checked against them when it is published. It is safe for concurrent use.
 type sourceDigests struct {
 	admitter *Desk
-	req      run.Request
+	req      request.Request
 
 	mu sync.Mutex
 	// main is the archive of the assembly, once it has been opened.

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
@@ -66,9 +66,9 @@ type Submission struct {
 	// Images maps the ID of each image asset to the digest of its manifest. Manifests, configurations and layers are stored at LayerKey.
 	Images map[string]string `json:"images,omitempty"`
 	// Stacks are the selected stacks, in dependency order. A deploy uses only their IDs, and reads all other stack details from the archive.
-	Stacks  []Stack     `json:"stacks,omitempty"`
-	Options run.Options `json:"options"`
-	PlanRun string      `json:"planRun,omitempty"`
+	Stacks  []Stack         `json:"stacks,omitempty"`
+	Options request.Options `json:"options"`
+	PlanRun string          `json:"planRun,omitempty"`
 	// Caller is the caller's self-reported name, for display only. The caller's identity comes from the upload's S3 key.
 	Caller string `json:"caller,omitempty"`
 	// Region is the target region for environment-agnostic stacks. "" means the control plane's region.
@@ -150,7 +150,7 @@ type Options struct {
 	Stacks []string `json:"stacks,omitempty"`
 	// Exclusively deploys only the selected stacks, without their dependencies.
 	Exclusively bool                         `json:"exclusively,omitempty"`
-	Options     run.Options                  `json:"options"`
+	Options     request.Options              `json:"options"`
 	Region      string                       `json:"region,omitempty"`
 	Role        string                       `json:"role,omitempty"`
 	Parameters  map[string]map[string]string `json:"parameters,omitempty"`

@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -37,7 +36,7 @@ var _ assettrust.Judge = (*Publisher)(nil)
 //   - The policy lets the deploy use the assets of one of its publishers. An approver is told of that.
 //
 // It reads one record for each destination. It looks at a destination itself only if the record has content that is in doubt.
-func (p *Publisher) JudgeAssets(ctx context.Context, req run.Request, when assettrust.Moment, cases []assettrust.Case) ([]assettrust.Verdict, error) {
+func (p *Publisher) JudgeAssets(ctx context.Context, req request.Request, when assettrust.Moment, cases []assettrust.Case) ([]assettrust.Verdict, error) {
 	verdicts := make([]assettrust.Verdict, len(cases))
 	from, uploaded := parseUploadKey(req.From)
 	if !uploaded {
@@ -74,7 +73,7 @@ func (p *Publisher) JudgeAssets(ctx context.Context, req run.Request, when asset
 type trial struct {
 	publisher *Publisher
 	records   assettrust.Records
-	req       run.Request
+	req       request.Request
 	when      assettrust.Moment
 	caller    Who
 	// senders are the caller and the owner of its upload. They differ if one caller retries the rollout of another.
@@ -88,7 +87,7 @@ type trial struct {
 	read sync.Map
 }
 
-func (p *Publisher) newTrial(ctx context.Context, req run.Request, when assettrust.Moment, caller Who) *trial {
+func (p *Publisher) newTrial(ctx context.Context, req request.Request, when assettrust.Moment, caller Who) *trial {
 	t := &trial{
 		publisher: p, records: p.Desk.records(), req: req, when: when, caller: caller, senders: []string{caller.String(), uploaderOf(req)},
 		policy:  lazy.Shared(func() (Policy, error) { return ReadPolicy(ctx, p.Desk.Engine.Objects) }),
@@ -103,7 +102,7 @@ func (p *Publisher) newTrial(ctx context.Context, req run.Request, when assettru
 }
 
 // uploaderOf returns the caller who has chosen the content of a request's assets.
-func uploaderOf(req run.Request) string {
+func uploaderOf(req request.Request) string {
 	key := req.From
 	if req.Upload != nil {
 		key = req.Upload.Key

@@ -6,7 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -29,7 +29,7 @@ func (p Policy) acceptsAssetsOf(publisher Who, deploy Ask, c assettrust.Case) bo
 	}
 	theirs := Ask{
 		Who: publisher, Command: deploy.Command, Stack: deploy.Stack, Own: deploy.Own,
-		Options: run.Options{Group: stackgroup.Spec{Preview: deploy.Options.Group.Preview}},
+		Options: request.Options{Group: stackgroup.Spec{Preview: deploy.Options.Group.Preview}},
 	}
 	if c.Stack.Role != nil {
 		theirs.Role = c.Stack.Role.ARN

@@ -6,6 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -40,7 +41,7 @@ func changingCommands(r admission.Rule) []string {
 
 // Changes reports whether a command changes a stack or its state. Other commands never wait for an approval.
 func Changes(command string) bool {
-	return admission.Changes(runlog.Command(command))
+	return tasks.Changes(runlog.Command(command))
 }
 
 // accountsOf returns patterns for the accounts that an admission rule lets callers deploy to. A rule that lists no accounts allows only the

@@ -63,7 +63,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 
 // Missing returns the warning for a control plane that has no admission policy.
 func Missing() diag.Diagnostic {
-	return warning("admission_policy_missing", "there is no "+admission.PolicyKey,
+	return warning("admission_policy_missing", "there is no "+layout.PolicyKey,
 		"every caller may do everything in the control plane's account, with the functions' own permissions",
 		"Write a policy, and store it with `slipway policy put FILE`.")
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
@@ -31,8 +31,8 @@ func (d Directory) Who(ctx context.Context, caller string) (admission.Who, error
 
 // Options returns request options in which the listed options are set. The option names are spelled as in admission rules. Options fails
 // if the command or an option is not valid in a rule.
-func Options(command string, names []string) (run.Options, error) {
-	var options run.Options
+func Options(command string, names []string) (request.Options, error) {
+	var options request.Options
 	if command == "*" {
 		return options, errors.New(`a request has one command, so it can't be "*"`)
 	}
@@ -53,7 +53,7 @@ func Options(command string, names []string) (run.Options, error) {
 
 // set sets the field of options that has the given JSON key, and reports whether it succeeded. It uses an arbitrary value of the right
 // type, because an admission rule checks only whether an option is set.
-func set(options *run.Options, name string) bool {
+func set(options *request.Options, name string) bool {
 	for _, value := range []string{`true`, `"set"`, `["set"]`, `{"set": "set"}`} {
 		dec := json.NewDecoder(strings.NewReader(fmt.Sprintf(`{%q: %s}`, name, value)))
 		dec.DisallowUnknownFields()

@@ -14,7 +14,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
@@ -114,7 +113,7 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 	if err != nil {
 		return err
 	}
-	return d.Admission.Reports.Finished(ctx, run.Request{RunID: strings.TrimSuffix(path.Base(key), ".json"), From: key}, request.TaskReport{Body: body})
+	return d.Admission.Reports.Finished(ctx, request.Request{RunID: strings.TrimSuffix(path.Base(key), ".json"), From: key}, request.TaskReport{Body: body})
 }
 
 func unreadable(why string) error {

@@ -46,7 +46,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Ad
 		Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()},
 	}
 	p.Engine.Admission = uploads
-	clients := &controlplane.Accounts{Base: cfg, Own: env.Account()}
+	clients := &accounts.Accounts{Base: cfg, Own: env.Account()}
 	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
 	return Admitter{Admission: uploads, Engine: &durable.Engine{
 		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,

@@ -8,7 +8,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout/alarms"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
@@ -38,10 +39,10 @@ func (s Site) MayWork(ctx context.Context, o *spec.Order, w durable.Work) error 
 }
 
 // Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.
-func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (run.Request, error) {
+func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (request.Request, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	account, region := w.Home()
 	sub := admission.Submission{
@@ -59,15 +60,15 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID 
 	}
 	dir, err := os.MkdirTemp("", "slipway-version-")
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	defer os.RemoveAll(dir)
 	if _, err := versions.StoreOf(s.Admission.Engine).Extract(ctx, w.Version, dir, false); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	asm, err := assembly.Read(dir)
 	if err != nil {
-		return run.Request{}, diag.From(err)
+		return request.Request{}, diag.From(err)
 	}
 	asm.Missing = nil // The version has been deployed, so a return to it is not refused.
 	return grant.RequestFrom(ctx, asm, sub, w.Submission, account)
@@ -110,7 +111,7 @@ func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.A
 	if err != nil {
 		return nil, err
 	}
-	return alarms.Reader(s.Accounts, run.Acting{Role: role, RunID: o.ID, Stack: at.Place}), nil
+	return alarms.Reader(s.Accounts, acting.Acting{Role: role, RunID: o.ID, Stack: at.Place}), nil
 }
 
 // MayReach implements durable.Site.

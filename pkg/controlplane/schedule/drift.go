@@ -13,6 +13,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -103,7 +105,7 @@ func (r *round) startChecks(ctx context.Context, e *run.Engine, own string, unti
 }
 
 // remaining returns the stacks that the round has not processed yet, in order.
-func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]run.StackRequest, error) {
+func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]request.Stack, error) {
 	policy, err := admission.ReadPolicy(ctx, e.Objects)
 	if err != nil {
 		return nil, err
@@ -112,16 +114,16 @@ func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]run
 	if err != nil {
 		return nil, err
 	}
-	var stacks []run.StackRequest
+	var stacks []request.Stack
 	for _, ref := range refs {
 		if position(ref.StackRef) <= r.After || state.OutermostStack(ref.Name) != ref.Name || ref.Region == "" {
 			continue
 		}
 		if role, allowed := policy.Scheduled(ref.StackRef, own); allowed {
-			stacks = append(stacks, run.StackRequest{StackRef: ref.StackRef, DisplayName: ref.Name, Role: role})
+			stacks = append(stacks, request.Stack{StackRef: ref.StackRef, DisplayName: ref.Name, Role: role})
 		}
 	}
-	slices.SortFunc(stacks, func(a, b run.StackRequest) int { return cmp.Compare(position(a.StackRef), position(b.StackRef)) })
+	slices.SortFunc(stacks, func(a, b request.Stack) int { return cmp.Compare(position(a.StackRef), position(b.StackRef)) })
 	return stacks, nil
 }
 
@@ -170,7 +172,7 @@ func seedOf(ctx context.Context, e *run.Engine, subject string, at time.Time) (_
 	return sha256.Sum256([]byte(seed)), err
 }
 
-func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time.Time) (string, error) {
+func start(ctx context.Context, e *run.Engine, stack request.Stack, hour time.Time) (string, error) {
 	sum, err := seedOf(ctx, e, stack.String(), hour)
 	if err != nil {
 		return "", err
@@ -178,10 +180,10 @@ func start(ctx context.Context, e *run.Engine, stack run.StackRequest, hour time
 	// A run ID has a timestamp and only 32 random bits, so the IDs of 5,000 daily checks would collide about once a year. A pseudorandom
 	// number of milliseconds is therefore added to the timestamp.
 	id := state.DeploymentRunID(hour.Add(time.Duration(binary.BigEndian.Uint16(sum[4:]))*time.Millisecond), binary.BigEndian.Uint32(sum[:]))
-	h, err := e.Submit(ctx, run.Request{
-		Version: run.RequestVersion, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []run.StackRequest{stack},
+	h, err := e.Submit(ctx, request.Request{
+		Version: request.Version, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []request.Stack{stack},
 		CreatedAt: e.Clock.Now().UTC(),
-		Audit:     &runlog.Audit{Principal: run.Schedule, Stacks: []runlog.AuditedStack{{StackRef: stack.StackRef, Role: cmp.Or(stack.Role, &run.Role{}).ARN}}},
+		Audit:     &runlog.Audit{Principal: run.Schedule, Stacks: []runlog.AuditedStack{{StackRef: stack.StackRef, Role: cmp.Or(stack.Role, &acting.Role{}).ARN}}},
 	})
 	if err != nil || h.Status != runlog.StatusNew {
 		return id, err

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -19,7 +19,7 @@ func TestDriftListsOnlyTheChecksThatHaveStarted(t *testing.T) {
 	const account = "123456789012"
 	objects := &memory.Objects{}
 	states := &state.Store{Objects: objects, Account: account}
-	files := map[string]string{admission.PolicyKey: `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "drift"]}]}`}
+	files := map[string]string{layout.PolicyKey: `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "drift"]}]}`}
 	for _, name := range []string{"First", "Second"} {
 		files[states.StateKey(name, "us-east-1")] = `{"version": 8, "stackName": "` + name + `", "region": "us-east-1", "resources": {}, "outputs": {}}`
 	}

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -147,20 +149,20 @@ func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error)
 	if len(members) == 0 {
 		return "", p.index().Forget(ctx, g)
 	}
-	req := run.Request{
-		Version: run.RequestVersion, RunID: g.Cleanup.RunID, Command: runlog.CommandDestroy, Caller: run.Schedule, Region: members[0].Region,
+	req := request.Request{
+		Version: request.Version, RunID: g.Cleanup.RunID, Command: runlog.CommandDestroy, Caller: run.Schedule, Region: members[0].Region,
 		CreatedAt: g.Cleanup.Started, Audit: &runlog.Audit{Principal: run.Schedule, Name: "expiry of preview " + g.Name},
-		Options: run.Options{
+		Options: request.Options{
 			Group:    stackgroup.Spec{Name: g.Name, Preview: true, IfExpired: true},
 			Policies: policy.Plans, CloudControl: policy.CloudControl, CloudFormation: policy.CloudFormation, MoreSmallStacks: true,
 		},
 	}
 	for _, m := range members {
 		m.Role, _ = currentRole(policy, m)
-		req.Stacks = append(req.Stacks, run.StackRequest{StackRef: m.StackRef, DisplayName: m.Name, DependsOn: m.DependsOn, Role: m.Role})
-		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: m.StackRef, Role: cmp.Or(m.Role, &run.Role{}).ARN})
+		req.Stacks = append(req.Stacks, request.Stack{StackRef: m.StackRef, DisplayName: m.Name, DependsOn: m.DependsOn, Role: m.Role})
+		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: m.StackRef, Role: cmp.Or(m.Role, &acting.Role{}).ARN})
 	}
-	req.Audit.Options = audit.OptionNames(run.Options{Group: req.Options.Group})
+	req.Audit.Options = audit.OptionNames(request.Options{Group: req.Options.Group})
 	h, err := p.Engine.Submit(ctx, req)
 	if err != nil || h.Status != runlog.StatusNew {
 		return "", err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -13,11 +14,11 @@ import (
 // currentRole returns the role of a preview's stack, with the external ID and the source identity that the admission policy has for it now.
 // A rule for previews of that stack takes precedence over the other rules. If no rule has the role any more, listed is false and the role
 // is returned as it is stored.
-func currentRole(policy admission.Policy, stack stackgroup.Entry) (role *run.Role, listed bool) {
+func currentRole(policy admission.Policy, stack stackgroup.Entry) (role *acting.Role, listed bool) {
 	if stack.Role == nil {
 		return nil, false
 	}
-	role = &run.Role{ARN: stack.Role.ARN, ExternalID: stack.Role.ExternalID}
+	role = &acting.Role{ARN: stack.Role.ARN, ExternalID: stack.Role.ExternalID}
 	sourceIdentity := stack.Role.SourceIdentity != ""
 	for _, rule := range policy.Rules {
 		at := slices.IndexFunc(rule.Roles, func(r admission.Role) bool { return r.ARN == role.ARN })

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 )
@@ -91,11 +92,11 @@ func TestDuplicateEventsStartOneRun(t *testing.T) {
 		t.Fatalf("%d executions: %v", len(f.started), f.started)
 	}
 	for name, input := range f.started {
-		var x run.UploadExecution
+		var x execution.Upload
 		if err := json.Unmarshal([]byte(input), &x); err != nil {
 			t.Fatal(err)
 		}
-		if x.Name() != name || len(name) > 80 || !run.ValidRunID(x.RunID) || x.Upload != (run.UploadRef{Key: "inbox/web/guestbook.zip", Version: "IYV3p45BT0ac8hjHg1houSdS1a.Mro8e", Sequencer: "00617F08299329D189"}) {
+		if x.Name() != name || len(name) > 80 || !run.ValidRunID(x.RunID) || x.Upload != (execution.UploadRef{Key: "inbox/web/guestbook.zip", Version: "IYV3p45BT0ac8hjHg1houSdS1a.Mro8e", Sequencer: "00617F08299329D189"}) {
 			t.Errorf("execution %s begins with %s", name, input)
 		}
 	}
@@ -150,7 +151,7 @@ func TestBadEventsStartARunThatFails(t *testing.T) {
 				t.Fatalf("%d executions, %d looks", len(f.started), len(f.heads))
 			}
 			for name, input := range f.started {
-				var x run.UploadExecution
+				var x execution.Upload
 				if err := json.Unmarshal([]byte(input), &x); err != nil || x.Name() != name || !run.ValidRunID(x.RunID) {
 					t.Errorf("%s: got %s, %v; want an input with a valid run ID that matches the name", name, input, err)
 				}

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -305,7 +306,7 @@ type Upload struct {
 func (r Request) Set() map[state.Ref]bool {
 	set := map[state.Ref]bool{}
 	for _, s := range r.Stacks {
-		set[state.Ref{Stack: s.Name, Region: state.Region(s.Region)}] = true
+		set[state.Ref{Stack: s.Name, Region: partition.Region(s.Region)}] = true
 	}
 	return set
 }

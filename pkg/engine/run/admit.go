@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -25,12 +26,12 @@ import (
 // of a store or service, and the same call may succeed later.
 type Admission interface {
 	// Caller returns the caller who made the upload. The upload's key proves that identity.
-	Caller(ref UploadRef) (string, error)
+	Caller(ref execution.UploadRef) (string, error)
 	// Request checks that the caller is allowed what the upload asks for, and returns the request of a run with the given ID and command.
 	// It may be called again for the same run.
-	Request(ctx context.Context, runID string, command runlog.Command, ref UploadRef) (request.Request, error)
+	Request(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (request.Request, error)
 	// Cancellation returns the run that an upload asks to cancel, and the name of the caller. err is nil if the caller may cancel it.
-	Cancellation(ctx context.Context, runID string, ref UploadRef) (target, by string, err error)
+	Cancellation(ctx context.Context, runID string, ref execution.UploadRef) (target, by string, err error)
 }
 
 // Queries answers the uploads that the control plane handles while it admits them, such as approvals. Refusals are diag.Diagnostics.
@@ -38,7 +39,7 @@ type Queries interface {
 	// Handles reports whether a command is a query.
 	Handles(command runlog.Command) bool
 	// Answer reports the response to the caller. It is idempotent, and returns the run that the query has changed, if any.
-	Answer(ctx context.Context, runID string, command runlog.Command, ref UploadRef) (changed string, err error)
+	Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (changed string, err error)
 }
 
 // runIDPattern matches every run ID. See NewRunID.
@@ -128,7 +129,7 @@ func (e *Engine) outlivedExecution(ctx context.Context, in PlannerInput) (bool, 
 
 // provenUpload is what is known of an upload without trusting the execution's input.
 type provenUpload struct {
-	UploadRef
+	execution.UploadRef
 	caller   string
 	uploader *runlog.Uploader
 	// refusal is set if the upload has no known caller.
@@ -137,7 +138,7 @@ type provenUpload struct {
 
 // proveUpload finds out whose upload an execution names. A caller's key proves the caller. An inbox's upload needs the trigger's notice.
 func (e *Engine) proveUpload(ctx context.Context, in PlannerInput) (provenUpload, error) {
-	u := provenUpload{UploadRef: UploadRef{Key: in.Upload.Key}}
+	u := provenUpload{UploadRef: execution.UploadRef{Key: in.Upload.Key}}
 	if strings.HasPrefix(u.Key, layout.InboxPrefix) {
 		notice, err := inboxnotice.Read(ctx, e.Objects, in.RunID)
 		if err != nil {

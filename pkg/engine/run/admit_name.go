@@ -31,7 +31,7 @@ func subjectOfAdmission(in PlannerInput, hasStacks bool) (subject string, ok boo
 }
 
 // checkSubject refuses a caller's request if the run's execution is named after a stack that the request does not have.
-func checkSubject(h runlog.Header, upload UploadRef, req request.Request) error {
+func checkSubject(h runlog.Header, upload execution.UploadRef, req request.Request) error {
 	if h.Subject == "" || strings.HasPrefix(upload.Key, layout.InboxPrefix) {
 		return nil
 	}

@@ -6,7 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -14,33 +17,33 @@ import (
 
 // gate is an Admission whose answers are set.
 type gate struct {
-	caller  func(run.UploadRef) (string, error)
-	request func(runID string) (run.Request, error)
+	caller  func(execution.UploadRef) (string, error)
+	request func(runID string) (request.Request, error)
 	cancel  func() (target, by string, err error)
 	// asked counts the requests that were made.
 	asked int
 }
 
-func (g *gate) Caller(ref run.UploadRef) (string, error) {
+func (g *gate) Caller(ref execution.UploadRef) (string, error) {
 	if g.caller != nil {
 		return g.caller(ref)
 	}
 	return caller, nil
 }
 
-func (g *gate) Request(_ context.Context, runID string, _ runlog.Command, _ run.UploadRef) (run.Request, error) {
+func (g *gate) Request(_ context.Context, runID string, _ runlog.Command, _ execution.UploadRef) (request.Request, error) {
 	g.asked++
 	return g.request(runID)
 }
 
-func (g *gate) Cancellation(context.Context, string, run.UploadRef) (string, string, error) {
+func (g *gate) Cancellation(context.Context, string, execution.UploadRef) (string, string, error) {
 	return g.cancel()
 }
 
 // uploaded is what the execution of an upload begins with.
 func uploaded(runID string, command runlog.Command) run.PlannerInput {
-	ref := run.UploadRef{Key: "uploads/me/" + runID + ".json"}
-	x := run.UploadExecution{RunID: runID, Command: command, Upload: ref}
+	ref := execution.UploadRef{Key: "uploads/me/" + runID + ".json"}
+	x := execution.Upload{RunID: runID, Command: command, Upload: ref}
 	return run.PlannerInput{Action: run.ActionAdmit, RunID: runID, Command: command, Upload: &ref, Execution: x.Name(), Proceed: true}
 }
 
@@ -48,10 +51,10 @@ func uploaded(runID string, command runlog.Command) run.PlannerInput {
 func admitting(t *testing.T, title ...any) (*world, *gate) {
 	w := newWorld(t, title...)
 	key := w.store(resources(object{"A": topic(object{})}))
-	g := &gate{request: func(runID string) (run.Request, error) {
-		return run.Request{
-			Version: run.RequestVersion, RunID: runID, Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-			Stacks: []run.StackRequest{{StackRef: stackRef("App"), DisplayName: "App", TemplateKey: key}},
+	g := &gate{request: func(runID string) (request.Request, error) {
+		return request.Request{
+			Version: request.Version, RunID: runID, Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
+			Stacks: []request.Stack{{StackRef: stackRef("App"), DisplayName: "App", TemplateKey: key}},
 		}, nil
 	}}
 	w.engine.Admission = g
@@ -59,7 +62,7 @@ func admitting(t *testing.T, title ...any) (*world, *gate) {
 }
 
 // admitted admits an upload, again and again, and makes its execution where it has a run.
-func admitted(w *world, in run.PlannerInput, want run.StepKind) *machine {
+func admitted(w *world, in run.PlannerInput, want step.Kind) *machine {
 	w.Helper()
 	for range 2 {
 		step, err := w.engine.Admit(w.Context(), in)
@@ -67,7 +70,7 @@ func admitted(w *world, in run.PlannerInput, want run.StepKind) *machine {
 			w.Fatalf("%+v, %v, want %s", step, err, want)
 		}
 	}
-	if want != run.StepOpen {
+	if want != step.Open {
 		return nil
 	}
 	return w.start(in.Execution, in.RunID)
@@ -84,14 +87,14 @@ func notAdmitted(w *world, in run.PlannerInput) {
 func TestAnAdmittedUploadBecomesARunOnce(t *testing.T) {
 	w, g := admitting(t)
 	in := uploaded(w.newRunID(), runlog.CommandDeploy)
-	m := admitted(w, in, run.StepOpen)
+	m := admitted(w, in, step.Open)
 	equal(t, 1, g.asked, "the request was made %d times")
 	h := w.header(in.RunID)
 	if h.Kind != runlog.KindDeployment || h.Owner != state.Owner(caller, in.RunID) || h.Execution != in.Execution {
 		t.Errorf("the header is %+v", h)
 	}
 	w.succeeded(w.finish(m), recorded("A"))
-	admitted(w, in, run.StepDone) // the message comes again when all is over
+	admitted(w, in, step.Done) // the message comes again when all is over
 	w.sound(in.RunID)
 }
 
@@ -117,13 +120,13 @@ func TestAnInvalidUploadIsRefusedWithoutARun(t *testing.T) {
 func TestAnUploadCannotTakeTheIDOfAnotherRun(t *testing.T) {
 	for name, other := range map[string]func(*gate, *run.PlannerInput){
 		"by another caller": func(g *gate, _ *run.PlannerInput) {
-			g.caller = func(run.UploadRef) (string, error) { return "mallory", nil }
+			g.caller = func(execution.UploadRef) (string, error) { return "mallory", nil }
 		},
 		"for another command": func(_ *gate, in *run.PlannerInput) { *in = uploaded(in.RunID, runlog.CommandDestroy) },
 	} {
 		w, g := admitting(t, name)
 		in := uploaded(w.newRunID(), runlog.CommandDeploy)
-		admitted(w, in, run.StepOpen)
+		admitted(w, in, step.Open)
 		other(g, &in)
 		notAdmitted(w, in)
 	}
@@ -140,15 +143,15 @@ func ended(w *world, in run.PlannerInput, result runlog.Result, parts ...string)
 func TestARefusedUploadIsARunThatReportsWhy(t *testing.T) {
 	why := diag.Errorf("the archive can't be read", "it is not a zip")
 	for name, refuse := range map[string]func(*gate){
-		"nobody knows who has put it there": func(g *gate) { g.caller = func(run.UploadRef) (string, error) { return "", why } },
+		"nobody knows who has put it there": func(g *gate) { g.caller = func(execution.UploadRef) (string, error) { return "", why } },
 		"its caller may not": func(g *gate) {
-			g.request = func(string) (run.Request, error) { return run.Request{}, why }
+			g.request = func(string) (request.Request, error) { return request.Request{}, why }
 		},
 	} {
 		w, g := admitting(t, name)
 		refuse(g)
 		in := uploaded(w.newRunID(), runlog.CommandDeploy)
-		admitted(w, in, run.StepRefused)
+		admitted(w, in, step.Refused)
 		ended(w, in, runlog.ResultFailed, "the archive can't be read")
 	}
 }
@@ -156,7 +159,9 @@ func TestARefusedUploadIsARunThatReportsWhy(t *testing.T) {
 func TestAnUploadThatCannotBeReadIsRetried(t *testing.T) {
 	w, g := admitting(t)
 	ask := g.request
-	g.request = func(string) (run.Request, error) { return run.Request{}, errors.New("the bucket does not answer") }
+	g.request = func(string) (request.Request, error) {
+		return request.Request{}, errors.New("the bucket does not answer")
+	}
 	in := uploaded(w.newRunID(), runlog.CommandDeploy)
 	if step, err := w.engine.Admit(t.Context(), in); err == nil {
 		t.Fatalf("Admit returned %+v, want an error", step)
@@ -165,7 +170,7 @@ func TestAnUploadThatCannotBeReadIsRetried(t *testing.T) {
 		t.Errorf("it is %s, %s", h.Status, h.Result)
 	}
 	g.request = ask
-	admitted(w, in, run.StepOpen)
+	admitted(w, in, step.Open)
 }
 
 // TestAdmissionSurvivesEveryBrokenCall breaks each call that Admit makes of a store, before it, after it, and for good.
@@ -179,12 +184,12 @@ func TestAdmissionSurvivesEveryBrokenCall(t *testing.T) {
 		w, _ := admitting(t)
 		in := uploaded(w.newRunID(), runlog.CommandDeploy)
 		w.faults.strike(b)
-		step, err := w.engine.Admit(t.Context(), in)
+		current, err := w.engine.Admit(t.Context(), in)
 		w.faults.revive()
-		if err == nil && step.Kind != run.StepOpen {
-			t.Errorf("Admit returned %+v, want the step that opens the run", step)
+		if err == nil && current.Kind != step.Open {
+			t.Errorf("Admit returned %+v, want the step that opens the run", current)
 		}
-		w.succeeded(w.finish(admitted(w, in, run.StepOpen)))
+		w.succeeded(w.finish(admitted(w, in, step.Open)))
 	})
 }
 
@@ -193,7 +198,7 @@ func TestAnUploadMayCancelARun(t *testing.T) {
 	m := w.submitDeploy(resources(object{"A": topic(object{})}))
 	g.cancel = func() (string, string, error) { return m.runID, "ann", nil }
 	in := uploaded(w.newRunID(), runlog.CommandCancel)
-	admitted(w, in, run.StepEnded)
+	admitted(w, in, step.Ended)
 	ended(w, in, runlog.ResultSucceeded)
 	c, err := w.engine.Cancellation(t.Context(), w.header(m.runID))
 	if err != nil || c == nil || c.By != "ann" {
@@ -221,7 +226,7 @@ func TestAnUploadThatCannotCancelReportsWhy(t *testing.T) {
 		w, g := admitting(t, name)
 		why := prepare(w, g)
 		in := uploaded(w.newRunID(), runlog.CommandCancel)
-		admitted(w, in, run.StepRefused)
+		admitted(w, in, step.Refused)
 		ended(w, in, runlog.ResultFailed, why)
 	}
 
@@ -247,5 +252,5 @@ func TestAnAdmissionThatOutlivesItsExecutionStartsNoRun(t *testing.T) {
 		t.Errorf("the run exists: %+v, %v", h, err)
 	}
 	ending = nil
-	admitted(w, in, run.StepOpen)
+	admitted(w, in, step.Open)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -28,7 +28,7 @@ func orphaned(t *testing.T, title ...any) *world {
 // planOf is what a plan run shows of the stack.
 func planOf(w *world, template object) plan.StackView {
 	w.Helper()
-	m := w.submit(order{command: runlog.CommandPlan, template: template, change: func(r *run.Request) { r.Of = runlog.CommandDeploy }})
+	m := w.submit(order{command: runlog.CommandPlan, template: template, change: func(r *request.Request) { r.Of = runlog.CommandDeploy }})
 	h := w.header(m.runID)
 	h.Kind = runlog.KindDeployment
 	must(w.log.UpdateHeader(w.Context(), h))(w)
@@ -111,7 +111,7 @@ func TestADestroyKeepsOrphansAndNamesThem(t *testing.T) {
 	w.cloud.script("create Bad", script{})
 	w.deploy(one("Other", topic(object{})))
 	w.succeeded(w.destroy(), warns("Data"), orphans("Data"), recorded())
-	w.succeeded(w.finish(w.submit(order{command: runlog.CommandDestroy, options: run.Options{DeleteRetained: true}})), unrecorded, lives(0))
+	w.succeeded(w.finish(w.submit(order{command: runlog.CommandDestroy, options: request.Options{DeleteRetained: true}})), unrecorded, lives(0))
 }
 
 // TestAnInterruptedAdoptionIsResumed at every point.
@@ -140,7 +140,7 @@ func TestARollbackMakesAnAdoptedOrphanAnOrphanAgain(t *testing.T) {
 	w = newWorld(t, "in a nested stack")
 	kid, inner := w.nesting(resources(failing), nil, nil)
 	for range 2 {
-		w.failed(w.deployAll(appStack{name: "App", template: resources(object{"Kept": kid, "Bad": bad}), nested: map[string]run.NestedTemplate{"Kept": inner["Kid"]}}), lives(1))
+		w.failed(w.deployAll(appStack{name: "App", template: resources(object{"Kept": kid, "Bad": bad}), nested: map[string]request.Nested{"Kept": inner["Kid"]}}), lives(1))
 		rec := w.record("App~Kept")
 		same(w, "its resources and orphans", [2]int{0, 1}, [2]int{len(rec.Resources), len(rec.Orphans)})
 	}

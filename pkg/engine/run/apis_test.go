@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -74,6 +74,6 @@ func TestTheDeploymentOfAnAPIInAnotherStackIsNamed(t *testing.T) {
 	w.succeeded(w.finish(w.submitApp(stacks("a"))))
 	w.succeeded(w.finish(w.submitApp(stacks("b"))), advises("`slipway deploy "+account+"/"+region+"/Api --exclusively --recreate Snapshot`"))
 	recreating := stacks("c")
-	recreating.options = run.Options{Recreate: []string{"Snapshot"}}
+	recreating.options = request.Options{Recreate: []string{"Snapshot"}}
 	same(w, "the warning with --recreate", false, warnsOfOldDeployment(w.finish(w.submitApp(recreating))))
 }

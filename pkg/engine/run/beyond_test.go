@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -75,7 +75,7 @@ func TestValuesOfOtherAccountsAndOfCloudFormation(t *testing.T) {
 			w.engine.Lookups.ExternalStacks = abroad{}
 		}
 		w.deployStack("Shared", passingOn("ours"))
-		h := w.deploy(passingOn(c.value), func(o *run.Options) { o.NoCloudFormation = c.strict })
+		h := w.deploy(passingOn(c.value), func(o *request.Options) { o.NoCloudFormation = c.strict })
 		if c.refusal != "" {
 			w.failed(h, says(c.refusal))
 			continue

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -184,7 +184,7 @@ func TestALockIsRenewedOnlyWhenItIsOldOrProvesSomething(t *testing.T) {
 		w.engine.Wake = func(context.Context, string) error { return nil }
 		m := w.submitDeploy(resources(object{"A": showing("2"), "B": with(showing("2"), object{"DependsOn": "A"})}))
 		m.until(m.atItem("A"))
-		m.onItem = func(run.Item) bool { w.clk.Advance(pause); return false }
+		m.onItem = func(step.Item) bool { w.clk.Advance(pause); return false }
 		w.faults.names = nil
 		w.succeeded(w.finish(m))
 		puts := slices.DeleteFunc(w.faults.names, func(name string) bool { return name != "put "+w.states.LockKey("App", region) })

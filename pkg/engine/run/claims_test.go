@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -71,7 +71,7 @@ func TestAFailedDeployKeepsItsImportsUntilItIsRolledBack(t *testing.T) {
 		w := newWorld(t, "by hand: ", byHand)
 		w.succeeded(w.deploy(exporterOfX("one")))
 		w.succeeded(w.finish(w.submit(order{stack: "Web", template: one("User", topic(object{}))})))
-		w.failed(w.finish(w.submit(order{stack: "Web", template: failing, options: run.Options{NoRollback: byHand}})))
+		w.failed(w.finish(w.submit(order{stack: "Web", template: failing, options: request.Options{NoRollback: byHand}})))
 		if byHand {
 			w.failed(w.destroy(), says("still imports X"))
 			w.succeeded(w.finish(w.submit(order{stack: "Web", command: runlog.CommandRollback})))

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -39,7 +40,7 @@ func (c *company) refusesReview(who, runID, verdict, reason string) {
 
 func TestARunWaitsForApprovalWithoutALockAndThenDeploysThePlan(t *testing.T) {
 	inCompany(t, 1000, guardedBy(byOps), func(c *company) {
-		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Caller: "ann@laptop", Commit: "0123abc", Options: run.Options{Tags: map[string]string{"k": "a value"}}})
+		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Caller: "ann@laptop", Commit: "0123abc", Options: request.Options{Tags: map[string]string{"k": "a value"}}})
 		c.waiting(id)
 		time.Sleep(20 * time.Hour)
 		equal(c, 0, len(must(c.objects.List(c.Context(), "cdkd/web/"))(c)), "state files and locks while the run waits: %v")
@@ -144,7 +145,7 @@ func TestAPlanThatNeededNoApprovalCannotBecomeDestructiveWhileItWaitsForTheLock(
 		c.cloud.script("create Slow", script{takes: 2 * time.Minute})
 		adding := c.requestDeploy(admin, "web", resources(object{"A": showing("old"), "B": topic(object{}), "Slow": topic(object{})}))
 		time.Sleep(20 * time.Second)
-		id := c.request(ann, "web", two("new"), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{WaitForLock: 600}})
+		id := c.request(ann, "web", two("new"), run.Submission{Command: runlog.CommandDeploy, Options: request.Options{WaitForLock: 600}})
 		c.succeeds(adding)
 		if c.outcome(id).Result != runlog.ResultFailed || !strings.Contains(c.stateOf("web"), `"Slow"`) {
 			c.Error("a resource was deleted without an approval")
@@ -254,7 +255,7 @@ func TestAnOptionAddsTheApprovalOfTheRuleThatAllowsIt(t *testing.T) {
 	const policy = `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "approval": {"by": ["AROAOPS:*"]}},
 		{"principals": ["*"], "stacks": ["*"], "options": ["*"], "approval": {"by": ["AIDAADMIN"]}}]}`
 	inCompany(t, 1000, policy, func(c *company) {
-		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{Replace: true}})
+		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Options: request.Options{Replace: true}})
 		c.waiting(id)
 		must(c.review(admin, id, approval.Approve))(c)
 		time.Sleep(time.Hour)

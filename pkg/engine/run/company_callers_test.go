@@ -33,7 +33,7 @@ func (c *company) submitByHand(who string, command runlog.Command, fields object
 	id := run.NewRunID(time.Now())
 	submission := object{"version": 1, "runId": id, "command": command, "protocol": descriptor.Protocol}
 	maps.Copy(submission, fields)
-	x := run.UploadExecution{RunID: id, Command: command, Upload: run.UploadRef{Key: admission.SubmissionKey(who, id)}}
+	x := execution.Upload{RunID: id, Command: command, Upload: execution.UploadRef{Key: admission.SubmissionKey(who, id)}}
 	c.bucket.Store(x.Upload.Key, encoded(submission))
 	c.startByHand(x.Name(), json.RawMessage(must(x.Input())(c)))
 	return c.header(id)
@@ -154,8 +154,8 @@ func TestACallerCannotPoseAsTheTrigger(t *testing.T) {
 		c.succeeds(first)
 		old := must(c.engine.Request(c.Context(), first))(c).Upload.Version
 		c.succeeds(c.drop(key, app("second"), c.StartExecution))
-		for _, ref := range []run.UploadRef{{Key: key, Version: "none", Sequencer: "FFFFFFFFFFFFFFFFFF"}, {Key: key, Version: old}} {
-			x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
+		for _, ref := range []execution.UploadRef{{Key: key, Version: "none", Sequencer: "FFFFFFFFFFFFFFFFFF"}, {Key: key, Version: old}} {
+			x := execution.Upload{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
 			c.startByHand(x.Name(), x)
 			if h := c.fails(x.RunID, "not announced"); h.Audit != nil || strings.Contains(h.Owner, "inbox") {
 				c.Errorf("the run is attributed to %q and %+v", h.Owner, h.Audit)
@@ -173,14 +173,14 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 		id := c.requestDeploy(ann, "web", resources(object{"A": topic(object{}), "B": showing(ref("A"))}))
 		c.waiting(id)
 		guessed := runstore.ChildRunID(id, "web", stackRef("web"))
-		x := run.UploadExecution{RunID: guessed, Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: admission.SubmissionKey(mallory, guessed)}}
+		x := execution.Upload{RunID: guessed, Command: runlog.CommandDeploy, Upload: execution.UploadRef{Key: admission.SubmissionKey(mallory, guessed)}}
 		c.startByHand(x.Name(), x)
 		pose := func(subject, runID string) {
 			for n := range 12 {
 				c.startByHand(execution.Name(fmt.Sprint(subject, "-", n), runlog.CommandDeploy, runID), object{"runId": runID, "decision": 999})
 			}
 			c.startByHand(execution.Name(subject+"x", runlog.CommandDeploy, runID), object{"runId": runID})
-			other := run.UploadExecution{RunID: runID, Command: runlog.CommandDestroy, Upload: x.Upload}
+			other := execution.Upload{RunID: runID, Command: runlog.CommandDestroy, Upload: x.Upload}
 			c.startByHand(other.Name(), other)
 		}
 		pose("deployment", id)

@@ -205,7 +205,7 @@ func TestAnExecutionCannotBeNamedAfterAnotherStack(t *testing.T) {
 		c.succeeds(c.requestDeploy(ann, "web", two("a")))
 		for _, subject := range []string{"toy", "inbox_ci"} {
 			id := run.NewRunID(time.Now())
-			x := run.UploadExecution{RunID: id, Command: runlog.CommandDestroy, Upload: run.UploadRef{Key: admission.SubmissionKey(ann, id)}, Subject: subject}
+			x := execution.Upload{RunID: id, Command: runlog.CommandDestroy, Upload: execution.UploadRef{Key: admission.SubmissionKey(ann, id)}, Subject: subject}
 			c.bucket.Store(x.Upload.Key, encoded(object{"version": 1, "runId": id, "command": "destroy", "protocol": descriptor.Protocol, "stacks": []any{object{"id": "web", "name": "web"}}}))
 			c.startByHand(x.Name(), x)
 			c.fails(id, "a stack that the upload does not select")
@@ -225,7 +225,7 @@ func TestARunIsAdmittedUnderOneNameOnly(t *testing.T) {
 			admitted := c.waiting(id).Execution
 			shown := c.consoleAfter(func() {
 				for _, subject := range []string{"", "db"} {
-					x := run.UploadExecution{RunID: id, Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: key}, Subject: subject}
+					x := execution.Upload{RunID: id, Command: runlog.CommandDeploy, Upload: execution.UploadRef{Key: key}, Subject: subject}
 					c.startByHand(x.Name(), x)
 				}
 			})

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -254,7 +255,7 @@ func TestTheGateRefusesARunIfTheFreezesCannotBeRead(t *testing.T) {
 	inCompany(t, 1000, anyCommand, func(c *company) {
 		_, second := c.mergeBehindASlowOne()
 		damaged := []byte(`{"version": 1, "freezes": [{"reason": "r", "until": "Monday"}]}`)
-		must(c.objects.Put(c.Context(), admission.PolicyKey, damaged, objectstore.Condition{}))(c)
+		must(c.objects.Put(c.Context(), layout.PolicyKey, damaged, objectstore.Condition{}))(c)
 
 		c.fails(second, "invalid_admission_policy")
 	})

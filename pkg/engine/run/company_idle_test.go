@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -22,7 +23,7 @@ import (
 type guardedApp struct {
 	template   object
 	protected  bool
-	options    run.Options
+	options    request.Options
 	parameters map[string]string
 	// others are further stacks of the app, which are not selected.
 	others []string
@@ -39,7 +40,7 @@ func newGuardedApp() guardedApp {
 	}
 	template["Outputs"] = object{"Topic": object{"Value": ref("B"), "Export": object{"Name": "topic"}}}
 	return guardedApp{
-		template: template, options: run.Options{Context: "c"},
+		template: template, options: request.Options{Context: "c"},
 		parameters: map[string]string{"Secret": "the first secret"},
 	}
 }
@@ -274,7 +275,7 @@ func TestTheSecondApproverLearnsOfTheFirst(t *testing.T) {
 		{"principals": [/* arn:aws:iam::` + account + `:role/teams/developer */ "AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AROAOPS:*"]}},
 		{"principals": ["AROADEV:*"], "stacks": ["*"], "options": ["noRollback"], "approval": {"by": ["AIDAADMIN"]}}]}`
 	inCompany(t, 1000, policy, func(c *company) {
-		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}})
+		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoRollback: true}})
 		equal(c, "developer/ann, "+ann, audit.RequesterWithID(c.waiting(id).Audit), "the requester is %v")
 		must(c.review(olivia, id, approval.Approve))(c)
 		h := c.until(id, func(h runlog.Header) bool { return len(h.Audit.Reviews) > 0 })

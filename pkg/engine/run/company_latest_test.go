@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -21,7 +22,7 @@ import (
 )
 
 // merge submits a deploy of an app whose stacks all show a version.
-func (c *company) merge(who, version string, options run.Options, stacks ...string) string {
+func (c *company) merge(who, version string, options request.Options, stacks ...string) string {
 	c.Helper()
 	app := map[string]object{}
 	for _, name := range stacks {
@@ -34,7 +35,7 @@ func (c *company) merge(who, version string, options run.Options, stacks ...stri
 // waitingMerge returns a deploy of Ann's once it waits for its approval.
 func (c *company) waitingMerge(version string, stacks ...string) string {
 	c.Helper()
-	return c.waiting(c.merge(ann, version, run.Options{}, stacks...)).RunID
+	return c.waiting(c.merge(ann, version, request.Options{}, stacks...)).RunID
 }
 
 func (c *company) superseded(runID, successor string) runlog.Header {
@@ -100,7 +101,7 @@ func TestTheLatestDeployWinsWithoutNeedingAnApproval(t *testing.T) {
 				c.deploysOnApproval(c.waitingMerge("good", "web"), "good")
 				bad := c.waitingMerge("bad", "web")
 				c.setPolicy(policy)
-				revert := c.succeeds(c.merge(ann, "good", run.Options{}, "web")).RunID
+				revert := c.succeeds(c.merge(ann, "good", request.Options{}, "web")).RunID
 				c.partial(c.outcome(bad), says("was skipped", revert))
 				c.hasVersion("web", "good")
 			})
@@ -112,12 +113,12 @@ func TestTheLatestRequestLeavesUnrelatedDeploysWaiting(t *testing.T) {
 	const policy = `{"version": 1, "rules": [{"principals": ["AROADEV:*"], "inboxes": ["ci"], "stacks": ["*"], "commands": ["deploy", "destroy", "plan"],
 		"options": ["*"], "approval": {"by": ["AROAOPS:*"]}}]}`
 	for name, later := range map[string]func(c *company){
-		"another session": func(c *company) { c.waiting(c.merge(bob, "new", run.Options{}, "web")) },
+		"another session": func(c *company) { c.waiting(c.merge(bob, "new", request.Options{}, "web")) },
 		"another group": func(c *company) {
-			c.waiting(c.merge(ann, "new", run.Options{Group: stackgroup.Spec{Name: "shop"}}, "web"))
+			c.waiting(c.merge(ann, "new", request.Options{Group: stackgroup.Spec{Name: "shop"}}, "web"))
 		},
 		"another stack": func(c *company) { c.waitingMerge("new", "db") },
-		"only assets":   func(c *company) { c.waiting(c.merge(ann, "new", run.Options{AssetsOnly: true}, "web")) },
+		"only assets":   func(c *company) { c.waiting(c.merge(ann, "new", request.Options{AssetsOnly: true}, "web")) },
 		"an upload":     func(c *company) { c.waiting(c.upload("new", c.StartExecution, "web")) },
 		"a destroy": func(c *company) {
 			c.waiting(c.request(ann, "web", nil, run.Submission{Command: runlog.CommandDestroy}))
@@ -225,7 +226,7 @@ func TestTheLatestDeployWinsAfterAFailureOfEachWrite(t *testing.T) {
 				c.succeeds(c.requestDeploy(admin, "web", two("deployed")))
 				armed.Store(true)
 				older := c.waitingMerge("old", "web")
-				newer := c.merge(ann, version, run.Options{}, "web")
+				newer := c.merge(ann, version, request.Options{}, "web")
 				c.outcome(older)
 				time.Sleep(5 * time.Second)
 				armed.Store(false)
@@ -276,9 +277,9 @@ func (c *company) staleWarnings(runID, verdict string) string {
 
 func TestAnApproverIsWarnedOfAStateThatHasChangedSinceThePlan(t *testing.T) {
 	inCompany(t, 1000, guardedBy(byOps), func(c *company) {
-		c.succeeds(c.merge(admin, "old", run.Options{}, "web", "db"))
+		c.succeeds(c.merge(admin, "old", request.Options{}, "web", "db"))
 		runs := []string{
-			c.merge(ann, "new", run.Options{}, "web", "db", "api"),
+			c.merge(ann, "new", request.Options{}, "web", "db", "api"),
 			c.request(ann, "web", nil, run.Submission{Command: runlog.CommandDestroy}),
 			c.request(ann, "web", nil, taskOf(tasks.StateRemove, tasks.RemoveInput{Stack: "web", LogicalIDs: []string{"B"}})),
 		}

@@ -4,16 +4,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-var inTurn = run.Options{WaitForLock: 1800}
+var inTurn = request.Options{WaitForLock: 1800}
 
 // slowMerge returns a deploy of db and then web, which is still busy with db. It goes on within a minute.
-func (c *company) slowMerge(options run.Options) string {
+func (c *company) slowMerge(options request.Options) string {
 	c.Helper()
 	c.delayWrite(layout.Plan, 2)
 	options.Stacks = 1
@@ -22,7 +23,7 @@ func (c *company) slowMerge(options run.Options) string {
 }
 
 func TestAMergeWaitsForTheWholeDeployBeforeIt(t *testing.T) {
-	for name, options := range map[string]run.Options{"that waits for locks": inTurn, "that does not": {}} {
+	for name, options := range map[string]request.Options{"that waits for locks": inTurn, "that does not": {}} {
 		t.Run(name, func(t *testing.T) {
 			inCompany(t, 1000, everybody, func(c *company) {
 				older := c.slowMerge(options)
@@ -43,7 +44,7 @@ func TestAMergeDoesNotWaitForUnrelatedDeploys(t *testing.T) {
 		"another session": func(c *company) string { return c.merge(bob, "new", inTurn, "web") },
 		"another stack":   func(c *company) string { return c.merge(ann, "new", inTurn, "api") },
 		"another group": func(c *company) string {
-			return c.merge(ann, "new", run.Options{WaitForLock: 1800, Group: stackgroup.Spec{Name: "shop"}}, "web")
+			return c.merge(ann, "new", request.Options{WaitForLock: 1800, Group: stackgroup.Spec{Name: "shop"}}, "web")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

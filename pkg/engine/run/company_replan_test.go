@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
@@ -139,7 +140,7 @@ func TestARollbackCommandThatBroadensNeedsTheApprovalAndAnAutomaticOneDoesNot(t 
 		c.fails(c.requestDeploy(ann, "web", narrowing), "Bad")
 		c.hasVersion("web", "Allow")
 
-		c.fails(c.request(ann, "web", narrowing, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}}), "Bad")
+		c.fails(c.request(ann, "web", narrowing, run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoRollback: true}}), "Bad")
 		id := c.request(ann, "web", nil, run.Submission{Command: runlog.CommandRollback})
 		c.waitsFor(id, runlog.ForApproval, "")
 		c.hasVersion("web", "Deny")

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -26,7 +27,7 @@ func TestACallerCannotHideADuplicateStackFromItsApprovers(t *testing.T) {
 	for _, planned := range []bool{false, true} {
 		inCompany(t, 1000, whenStateful, func(c *company) {
 			c.engine.CloudFormation = &cloudFormation{stacks: map[string]string{"web": "UPDATE_COMPLETE"}}
-			sub := run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoCloudFormation: !planned}}
+			sub := run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoCloudFormation: !planned}}
 			if planned {
 				sub.PlanRun = c.request(ann, "web", two("new"), run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy})
 				c.succeeds(sub.PlanRun)

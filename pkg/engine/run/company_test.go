@@ -31,6 +31,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -111,7 +112,7 @@ func (c *company) ending(ctx context.Context, name string) (*run.Refusal, error)
 func (c *company) setPolicy(policy string) {
 	c.Helper()
 	must(admission.ParsePolicy([]byte(policy)))(c)
-	must(c.objects.Put(c.Context(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))(c)
+	must(c.objects.Put(c.Context(), layout.PolicyKey, []byte(policy), objectstore.Condition{}))(c)
 }
 
 // as returns the control plane as a caller's command line sees it.
@@ -162,7 +163,7 @@ func (c *company) requestDeploy(who, stack string, template object) string {
 }
 
 func taskOf(command runlog.Command, input any) run.Submission {
-	return run.Submission{Command: command, Options: run.Options{Task: &request.Task{Input: encoded(input)}}}
+	return run.Submission{Command: command, Options: request.Options{Task: &request.Task{Input: encoded(input)}}}
 }
 
 // outcome waits for the end of a run.

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func viaCloudControl(o *run.Options) { o.CloudControl = provider.TypePatterns{"all"} }
+func viaCloudControl(o *request.Options) { o.CloudControl = provider.TypePatterns{"all"} }
 
 // documentStack has an SSM document, whose Content is conditionally create-only. One topic reads its name in a property that can be
 // updated, and another in a create-only one.
@@ -68,7 +68,7 @@ func TestAConditionalReplacementNeedsTheUsualConsents(t *testing.T) {
 	next := documentStack(object{"Name": "custom", "Content": "two"}, nil)
 	w.failed(w.deploy(next), calls("update Document"), says("may need a replacement"))
 	w.cloud.forget()
-	w.succeeded(w.deploy(next, func(o *run.Options) { o.Replace = true }))
+	w.succeeded(w.deploy(next, func(o *request.Options) { o.Replace = true }))
 	same(w, "the first calls", []string{"update Document", "delete Document", "create Document"}, stepsOf(w)[:3])
 
 	domain := func(encrypted bool) object {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -65,9 +65,9 @@ func stepsOfAll(w *world) string {
 		line := "  " + cmp.Or(w.header(m.runID).Stack.Name, "deployment") + ":"
 		for _, s := range m.steps {
 			switch s.Kind {
-			case run.StepWave:
+			case step.Wave:
 				line += fmt.Sprintf(" %d/%d", len(s.Items), s.Slice)
-			case run.StepWait:
+			case step.Wait:
 				line += fmt.Sprintf(" %ds", s.Seconds)
 			}
 		}

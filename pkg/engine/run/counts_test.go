@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -43,7 +43,7 @@ func TestADeploymentAddsUpWhatItsStacksHaveDone(t *testing.T) {
 		return t
 	}
 	a := both(failing("X"), failing("Y"))
-	a.options = run.Options{NoRollback: true}
+	a.options = request.Options{NoRollback: true}
 	h = w.finish(w.submitApp(a))
 	if h.Counts.Failed != 2 || h.Counts.Skipped < 2 || h.Result != runlog.ResultFailed {
 		t.Errorf("what has failed: %s %+v", h.Result, h.Counts)

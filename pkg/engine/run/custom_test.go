@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
@@ -73,7 +73,7 @@ func TestRetainKeepsTheOldPhysicalID(t *testing.T) {
 	w.succeeded(w.deploy(one("C", retained)), calls("create C", "update C"), awaits(0))
 }
 
-func allowHandlerChange(o *run.Options) { o.AllowHandlerChange = true }
+func allowHandlerChange(o *request.Options) { o.AllowHandlerChange = true }
 
 // handlerRequests collects the requests to the handlers of custom resources.
 func (w *world) handlerRequests() *[]provider.Request {
@@ -127,7 +127,7 @@ func TestARollbackReturnsToTheEarlierHandler(t *testing.T) {
 			was := w.record("App").Resources["C"]
 			w.cloud.script("update C", script{id: "C-new", before: func() { w.cloud.script("update C", script{}) }})
 			next := resources(with(versions[1], object{"Bad": failingAfter("C")}))
-			w.failed(w.deploy(next, allowHandlerChange, func(o *run.Options) { o.NoRollback = later }))
+			w.failed(w.deploy(next, allowHandlerChange, func(o *request.Options) { o.NoRollback = later }))
 			if later {
 				w.succeeded(w.rollback())
 			}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
@@ -13,7 +13,7 @@ import (
 type otherRegion struct{}
 
 func (otherRegion) CheckRegion(ctx context.Context) *diag.Diagnostic {
-	return &diag.Diagnostic{Severity: diag.Warning, Summary: "no response bucket in " + run.ActingOf(ctx).Stack.Region}
+	return &diag.Diagnostic{Severity: diag.Warning, Summary: "no response bucket in " + acting.Of(ctx).Stack.Region}
 }
 
 func TestAPlanWarnsOfAHandlerInAVPCThatRespondsToAnotherRegion(t *testing.T) {

@@ -3,7 +3,7 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -13,7 +13,7 @@ func TestTheDeployThatAwaitsTheCutOffUpdateOfAGroupMakesThePostponedDeletes(t *t
 		group := typed("AutoScaling::AutoScalingGroup", object{"MinSize": "1", "MaxSize": "1", "LaunchConfigurationName": version})
 		return resources(object{"Image" + version: showing("image"), "Service": with(group, object{"DependsOn": "Image" + version})})
 	}
-	fully := func(o *run.Options) { o.Wait = provider.WaitFull }
+	fully := func(o *request.Options) { o.Wait = provider.WaitFull }
 	w, c := newCrashingWorld(t)
 	w.succeeded(w.deploy(groupAt("good")))
 	c.cancelled(w, w.submitDeploy(groupAt("bad"), fully))

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -18,7 +20,7 @@ type app struct {
 	command runlog.Command
 	of      runlog.Command
 	stacks  []appStack
-	options run.Options
+	options request.Options
 	planRun string
 }
 
@@ -29,7 +31,7 @@ type appStack struct {
 	assets    []string
 	protected bool
 	values    map[string]string
-	nested    map[string]run.NestedTemplate
+	nested    map[string]request.Nested
 	expected  *string
 	tags      map[string]string
 }
@@ -37,13 +39,13 @@ type appStack struct {
 // submitApp submits a deployment and makes its execution.
 func (w *world) submitApp(a app) *machine {
 	w.Helper()
-	req := run.Request{
-		Version: run.RequestVersion, RunID: w.newRunID(), Command: a.command, Of: a.of, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
+	req := request.Request{
+		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
 		Options: a.options, PlanRun: a.planRun,
 	}
 	known := map[string]bool{}
 	for _, s := range a.stacks {
-		r := run.StackRequest{StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TerminationProtection: s.protected}
+		r := request.Stack{StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TerminationProtection: s.protected}
 		r.ExpectedState, r.Tags = s.expected, s.tags
 		if s.template != nil {
 			r.TemplateKey, r.Nested = w.store(s.template), s.nested
@@ -56,7 +58,7 @@ func (w *world) submitApp(a app) *machine {
 		for _, id := range s.assets {
 			if !known[id] {
 				known[id] = true
-				req.Assets = append(req.Assets, run.AssetRequest{ID: id, Asset: assembly.Asset{ID: id, DisplayName: id}})
+				req.Assets = append(req.Assets, request.Asset{ID: id, Asset: assembly.Asset{ID: id, DisplayName: id}})
 			}
 		}
 	}
@@ -159,7 +161,7 @@ func TestAPublisherThatDiesIsFollowedByAnother(t *testing.T) {
 		w := newWorld(t, times, " deaths")
 		m := w.submitApp(chain())
 		died := 0
-		m.onItem = func(it run.Item) bool {
+		m.onItem = func(it step.Item) bool {
 			if it.Op != "asset.data" || died == times {
 				return false
 			}
@@ -178,7 +180,7 @@ func TestAStackWhoseStartWasLostIsStartedAgain(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	lost := 0
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		skip := it.Kind == "stack" && it.LogicalID == "Two" && lost < 3
 		if skip {
 			lost++
@@ -261,7 +263,7 @@ func TestTheErrorOfAStartDecidesHowOftenItIsRetried(t *testing.T) {
 	} {
 		w, m, _ := refusedStart(t, c.why)
 		starts := 0
-		m.onItem = func(it run.Item) bool {
+		m.onItem = func(it step.Item) bool {
 			if it.LogicalID == "Two" {
 				starts++
 			}
@@ -274,7 +276,7 @@ func TestTheErrorOfAStartDecidesHowOftenItIsRetried(t *testing.T) {
 
 func TestAStartThatWasRefusedAtFirstLeavesNothing(t *testing.T) {
 	w, m, two := refusedStart(t, refusal("AWSStepFunctions", "ThrottlingException", "Rate exceeded"))
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		if op, err := w.log.Op(context.Background(), m.runID, it.Op); err == nil && op.Error != nil {
 			delete(w.unstartable, two.Execution)
 		}

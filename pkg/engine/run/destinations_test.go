@@ -10,7 +10,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -26,7 +27,7 @@ type assetTargets struct {
 func (a *assetTargets) CheckTarget(ctx context.Context, t asset.Target) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.checked = append(a.checked, t.String()+" as "+run.ActingOf(ctx).Role.ARN)
+	a.checked = append(a.checked, t.String()+" as "+acting.Of(ctx).Role.ARN)
 	return a.result(t)
 }
 
@@ -44,19 +45,19 @@ func (w *world) runWithAssets(a app, result func(asset.Target) error) (runlog.He
 	w.Helper()
 	targets := &assetTargets{result: result}
 	w.engine.AssetTargets = targets
-	req := run.Request{
-		Version: run.RequestVersion, RunID: w.newRunID(), Command: a.command, Of: a.of, Caller: caller, Region: region, CreatedAt: w.clk.Now(), Options: a.options,
+	req := request.Request{
+		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of, Caller: caller, Region: region, CreatedAt: w.clk.Now(), Options: a.options,
 	}
 	for _, s := range a.stacks {
-		req.Stacks = append(req.Stacks, run.StackRequest{
-			StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TemplateKey: w.store(s.template), Role: &run.Role{ARN: assetRole},
+		req.Stacks = append(req.Stacks, request.Stack{
+			StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TemplateKey: w.store(s.template), Role: &acting.Role{ARN: assetRole},
 		})
 		for _, id := range s.assets {
 			to := assembly.Destination{Bucket: "assets-${AWS::AccountId}", Key: id}
 			if id == "image" {
 				to = assembly.Destination{Repository: "images", Tag: id}
 			}
-			req.Assets = append(req.Assets, run.AssetRequest{ID: id, Asset: assembly.Asset{ID: id, Destinations: []assembly.Destination{to}}})
+			req.Assets = append(req.Assets, request.Asset{ID: id, Asset: assembly.Asset{ID: id, Destinations: []assembly.Destination{to}}})
 		}
 	}
 	h := must(w.engine.Submit(context.Background(), req))(w)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -53,7 +53,7 @@ func TestADestroyKeepsTheAccountInTheSidecarOfAStackWithoutState(t *testing.T) {
 }
 
 // destroyPlanOf is what a plan run shows of a destroy of the stack.
-func destroyPlanOf(w *world, options run.Options) plan.StackView {
+func destroyPlanOf(w *world, options request.Options) plan.StackView {
 	w.Helper()
 	h := w.finish(w.submitApp(app{command: runlog.CommandPlan, of: runlog.CommandDestroy, stacks: []appStack{{name: "App"}}, options: options}))
 	views, err := w.engine.PlanViews(w.Context(), h.RunID)
@@ -68,7 +68,7 @@ func TestADestroyKeepsRetainedResourcesByDefault(t *testing.T) {
 		w := newWorld(t)
 		w.strays = !deleteRetained
 		w.deploy(resources(object{"Data": data(object{}), "Other": topic(object{})}))
-		options := run.Options{DeleteRetained: deleteRetained}
+		options := request.Options{DeleteRetained: deleteRetained}
 		shown := map[string]bool{}
 		for _, c := range destroyPlanOf(w, options).Changes {
 			shown[c.LogicalID] = c.Retain
@@ -104,7 +104,7 @@ func TestADestroyThatLeavesOrphansForgetsEverythingElse(t *testing.T) {
 			w.cloud.script("create Bad", script{})
 			template := one("Other", topic(object{"DisplayName": ref("Name")}))
 			template["Parameters"] = object{"Name": object{"Type": "String"}}
-			w.finish(w.submit(order{template: template, change: func(r *run.Request) {
+			w.finish(w.submit(order{template: template, change: func(r *request.Request) {
 				r.Stacks[0].Parameters = map[string]string{"Name": "given"}
 			}}))
 			w.editUnderSidecar(put)

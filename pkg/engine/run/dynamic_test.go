@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -156,7 +156,7 @@ func TestATemplateIsDeployedAsItsMacrosExpandedIt(t *testing.T) {
 	w.succeeded(w.deploy(template), recorded("Added"))
 	w.succeeded(w.deploy(template), did(counts{Unchanged: 1}))
 	// A failure of the service is no fault of the template: the step is repeated.
-	m := w.submit(order{template: template, change: func(r *run.Request) {
+	m := w.submit(order{template: template, change: func(r *request.Request) {
 		r.Stacks[0].Parameters = map[string]string{"Fail": "yes"}
 	}})
 	m.step()

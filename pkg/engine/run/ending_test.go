@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -132,11 +132,11 @@ type reports struct {
 	fails   error
 }
 
-func (r *reports) Planned(context.Context, run.Request, []plan.StackView) error { return nil }
+func (r *reports) Planned(context.Context, request.Request, []plan.StackView) error { return nil }
 
-func (r *reports) Failed(context.Context, run.Request, string, string) error { return nil }
+func (r *reports) Failed(context.Context, request.Request, string, string) error { return nil }
 
-func (r *reports) Deployed(_ context.Context, _ run.Request, _ string, outputs map[string]any) error {
+func (r *reports) Deployed(_ context.Context, _ request.Request, _ string, outputs map[string]any) error {
 	r.outputs = append(r.outputs, outputs)
 	return r.fails
 }
@@ -151,7 +151,7 @@ func TestOutputsAreReportedToTheUploader(t *testing.T) {
 		w := newWorld(t)
 		told := &reports{}
 		w.engine.Reports = told
-		o := order{template: template("one"), change: func(r *run.Request) { r.From = from }}
+		o := order{template: template("one"), change: func(r *request.Request) { r.From = from }}
 		w.succeeded(w.finish(w.submit(o)))
 		if from == "" {
 			empty(t, told.outputs, "nobody has uploaded it, and told is %v")

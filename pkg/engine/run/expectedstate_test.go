@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -15,7 +14,7 @@ func TestAnUnexpectedStateIsReportedInsteadOfTheErrorsOfItsPlan(t *testing.T) {
 	if h := w.deployWith(broken, nil); h.Failure == nil || h.Failure.Summary == request.SummaryUnexpectedState {
 		t.Fatalf("without an expected state, the failure is %+v", h.Failure)
 	}
-	h := w.deployWith(broken, nil, func(r *run.Request) { r.Stacks[0].ExpectedState = new(string) })
+	h := w.deployWith(broken, nil, func(r *request.Request) { r.Stacks[0].ExpectedState = new(string) })
 	if h.Failure == nil || h.Failure.Summary != request.SummaryUnexpectedState {
 		t.Errorf("with another expected state, the failure is %+v", h.Failure)
 	}

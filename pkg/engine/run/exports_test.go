@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -82,7 +82,7 @@ func TestAnExportThatIsImportedDoesNotVanish(t *testing.T) {
 	// For a plan that is only looked at it is a warning.
 	h := w.finish(w.submitApp(app{
 		command: runlog.CommandPlan, of: runlog.CommandDeploy, stacks: []appStack{{name: "Producer", template: producer(false)}},
-		options: run.Options{Lenient: true},
+		options: request.Options{Lenient: true},
 	}))
 	w.succeeded(h, says("the-id"))
 	together := app{command: runlog.CommandDeploy, stacks: []appStack{
@@ -135,7 +135,7 @@ func TestTheSidecarHasTheInputsOfTheState(t *testing.T) {
 	m := w.submit(order{template: object{
 		"Parameters": object{"Size": object{"Type": "Number", "Default": 3}, "Name": object{"Type": "String"}},
 		"Resources":  object{"P": topic(object{"DisplayName": ref("Name")})},
-	}, change: func(r *run.Request) { r.Stacks[0].Parameters = map[string]string{"Name": "given"} }})
+	}, change: func(r *request.Request) { r.Stacks[0].Parameters = map[string]string{"Name": "given"} }})
 	w.succeeded(w.finish(m))
 	c := w.sidecar()
 	if c.Next.Parameters["Name"] != "given" || c.Next.RunID != m.runID || c.Next.TemplateDigest == "" {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -26,7 +26,7 @@ func (w *world) templateDigests(depth int) (digests []string) {
 
 func (w *world) failHalfway(s appStack) {
 	w.Helper()
-	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})))
+	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{NoRollback: true}})))
 }
 
 func TestACompleteRollbackRestoresTheDigestOfTheTemplate(t *testing.T) {

@@ -3,7 +3,7 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -60,7 +60,7 @@ func TestARunWaitsForAServiceThatDropsAnImport(t *testing.T) {
 		w.succeeded(w.deployStack("App", consumer))
 		return w, recordFullWaits(w)
 	}
-	deploy := func(w *world, template object, options run.Options) runlog.Header {
+	deploy := func(w *world, template object, options request.Options) runlog.Header {
 		return w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{{name: "App", template: template}}, options: options}))
 	}
 	failing := resources(object{"Service": importing["Resources"].(object)["Service"], "Bad": failingAfter("Service")})
@@ -68,20 +68,20 @@ func TestARunWaitsForAServiceThatDropsAnImport(t *testing.T) {
 	for name, mode := range map[string]provider.WaitMode{"a deploy": provider.WaitDefault, "a deploy with --no-wait": provider.WaitNone} {
 		t.Run(name, func(t *testing.T) {
 			w, waits := deployed(t, importing)
-			w.succeeded(deploy(w, plain, run.Options{Wait: mode}))
+			w.succeeded(deploy(w, plain, request.Options{Wait: mode}))
 			same(w, "the full waits", "update Service", waits.take())
 		})
 	}
 
 	t.Run("an automatic rollback", func(t *testing.T) {
 		w, waits := deployed(t, plain)
-		w.failed(deploy(w, failing, run.Options{}))
+		w.failed(deploy(w, failing, request.Options{}))
 		same(w, "the full waits", "update Service", waits.take())
 	})
 
 	t.Run("the rollback command", func(t *testing.T) {
 		w, waits := deployed(t, plain)
-		w.failed(deploy(w, failing, run.Options{NoRollback: true}))
+		w.failed(deploy(w, failing, request.Options{NoRollback: true}))
 		same(w, "the full waits of the deploy", "", waits.take())
 
 		w.succeeded(w.rollBackApp())

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -35,7 +35,7 @@ func (w *world) webApp(version string, depth int, fails bool) appStack {
 func (c *crashing) failWithoutRollback(w *world, s appStack) {
 	w.Helper()
 	c.tripped = true
-	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})))
+	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{NoRollback: true}})))
 	c.writes = nil
 }
 
@@ -174,6 +174,6 @@ func TestNoWaitKeepsPostponingTheDeletesOfAnUnfinishedUpdate(t *testing.T) {
 	w, _, _ := cancelledWeb(t)
 
 	for range 2 {
-		w.succeeded(w.deploy(webAt("bad"), func(o *run.Options) { o.Wait = provider.WaitNone }), marked("Service"), hasLive("Imagegood", true))
+		w.succeeded(w.deploy(webAt("bad"), func(o *request.Options) { o.Wait = provider.WaitNone }), marked("Service"), hasLive("Imagegood", true))
 	}
 }

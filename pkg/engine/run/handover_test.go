@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -69,14 +69,14 @@ func bothRoutes(t *testing.T, title string) (w *world, control *layer) {
 	return w, control
 }
 
-func prefers(types ...string) func(*run.Options) {
-	return func(o *run.Options) { o.CloudControl = types }
+func prefers(types ...string) func(*request.Options) {
+	return func(o *request.Options) { o.CloudControl = types }
 }
 
 func TestAnUpdateGoesToCloudControlWithoutRecreatingTheResource(t *testing.T) {
 	for name, c := range map[string]struct {
 		properties object
-		option     func(*run.Options)
+		option     func(*request.Options)
 		handedOver int
 	}{
 		"a property that the provider lacks":        {object{"KmsMasterKeyId": "k"}, prefers(), 1},
@@ -107,7 +107,7 @@ func TestAChosenTypeIsCreatedAndDeletedThroughCloudControl(t *testing.T) {
 func TestAReplacementThatDeletesFirstUsesTheProviderOfEachResource(t *testing.T) {
 	w, _ := bothRoutes(t, "")
 	w.succeeded(w.deploy(one("Q", queue(object{"QueueName": "q.fifo"}))))
-	replace := func(o *run.Options) { o.Replace = true }
+	replace := func(o *request.Options) { o.Replace = true }
 	w.succeeded(w.deploy(one("Q", queue(object{"QueueName": "q.fifo", "FifoQueue": true, "KmsMasterKeyId": "k"})), replace))
 	same(w, "the resources", []string{"Q-2"}, w.cloud.exists())
 	same(w, "the route", "cc-api", w.record("App").Resources["Q"].ProvisionedBy)

@@ -131,7 +131,7 @@ func (h *hosted) Running(_ context.Context, name string) (bool, error) {
 	return h.x.Carries(hostedExecutions + name), nil
 }
 
-// Check implements run.Roles.
+// Check implements acting.Roles.
 func (h *hosted) Check(context.Context, string) (*diag.Diagnostic, error) {
 	if h.throttles("STS") {
 		return nil, &smithy.GenericAPIError{Code: "Throttling"}

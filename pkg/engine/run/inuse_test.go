@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -90,7 +91,7 @@ func TestOnlyTheFirstRetryOfACleanupNamesTheWayOut(t *testing.T) {
 func (w *world) pausedAfter(attempts int) *machine {
 	m := w.submitDeploy(removingA)
 	m.until(func() bool {
-		return len(w.cloud.steps("delete A")) == attempts && m.steps[len(m.steps)-1].Kind == run.StepWait
+		return len(w.cloud.steps("delete A")) == attempts && m.steps[len(m.steps)-1].Kind == step.Wait
 	})
 	return m
 }
@@ -102,7 +103,7 @@ func TestThePauseBeforeARetryEndsAtACancellation(t *testing.T) {
 	w.cancel(m.runID)
 	w.cut(w.finish(m))
 
-	longer := slices.IndexFunc(m.steps, func(s run.Step) bool { return time.Duration(s.Seconds)*time.Second > 3*time.Second })
+	longer := slices.IndexFunc(m.steps, func(s step.Step) bool { return time.Duration(s.Seconds)*time.Second > 3*time.Second })
 	same(w, "the first step that could not notice a cancellation in time", -1, longer)
 	same(w, "the attempts", 4, len(w.cloud.steps("delete A")))
 }

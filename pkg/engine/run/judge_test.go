@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -13,7 +13,7 @@ import (
 func TestAPolicyIsEvaluatedAgainWhenValuesAreKnown(t *testing.T) {
 	w := newWorld(t)
 	a := chain()
-	a.options = run.Options{Policies: []plan.Policy{{Name: "p"}}}
+	a.options = request.Options{Policies: []plan.Policy{{Name: "p"}}}
 	w.failed(w.finish(w.submitApp(a)), says("policies can't be evaluated here"), calls())
 	w.engine.Judge = func(_ context.Context, _ []plan.Policy, _ plan.StackView, properties map[string]map[string]any) diag.Diagnostics {
 		if _, known := properties["B"]["KmsMasterKeyId"].(string); known {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -28,7 +28,7 @@ func TestADiffWithoutTheKeyShowsTheReadersOfSealedAttributesAsPossibleChanges(t 
 	w.succeeded(w.deploy(generated("1", object{"B": showing(part)})))
 	w.engine.Vault = &secret.Vault{Objects: w.engine.Objects, Sealer: deniedKey{w.engine.Vault.Sealer}}
 
-	h, views := planRecursively(w, generated("1", object{"B": showing(part), "New": showing(part)}), nil, func(r *run.Request) { r.ReadOnly = true })
+	h, views := planRecursively(w, generated("1", object{"B": showing(part), "New": showing(part)}), nil, func(r *request.Request) { r.ReadOnly = true })
 	var changes []string
 	for _, c := range views["App"].Changes {
 		change := string(c.Action) + " " + c.LogicalID

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -187,7 +188,7 @@ func TestAnOpenThatIsDelayedLeavesNoLock(t *testing.T) {
 
 func TestADeployFromAPlanThatWasNeverMadeIsRefused(t *testing.T) {
 	w := newWorld(t)
-	o := order{template: timeout("1"), change: func(r *run.Request) { r.PlanRun = "20261129T210000000Z-00000000" }}
+	o := order{template: timeout("1"), change: func(r *request.Request) { r.PlanRun = "20261129T210000000Z-00000000" }}
 	w.failed(w.finish(w.submit(o)), summary("run 20261129T210000000Z-00000000 has no plan"))
 }
 

@@ -3,7 +3,7 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -65,7 +65,7 @@ func TestARollbackSkipsAJournalThatADelayedWriteHasBroughtBack(t *testing.T) {
 func TestARollbackOfANestedStackSkipsAJournalThatWasBroughtBack(t *testing.T) {
 	w := newWorld(t)
 	kid, nested := w.nesting(resources(object{"Inner": showing("inner")}), nil, nil)
-	deploy := app{command: runlog.CommandDeploy, options: run.Options{NoRollback: true}, stacks: []appStack{{name: "App", nested: nested, template: resources(object{
+	deploy := app{command: runlog.CommandDeploy, options: request.Options{NoRollback: true}, stacks: []appStack{{name: "App", nested: nested, template: resources(object{
 		"Kid": kid, "Bad": with(showing("bad"), object{"DependsOn": "Kid"}),
 	})}}}
 	w.failed(w.finish(w.submitApp(deploy)))

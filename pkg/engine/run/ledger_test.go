@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -47,7 +48,7 @@ func TestAParameterThatChangesNothingIsRememberedAllTheSame(t *testing.T) {
 	template := one("A", topic(object{}))
 	template["Parameters"] = object{"Unused": object{"Type": "String", "Default": "none"}}
 	for _, value := range []string{"one", "two"} {
-		h := w.finish(w.submit(order{template: template, change: func(r *run.Request) {
+		h := w.finish(w.submit(order{template: template, change: func(r *request.Request) {
 			r.Stacks[0].Parameters = map[string]string{"Unused": value}
 		}}))
 		if got := w.sidecar().Next.Parameters["Unused"]; got != value || h.Result != runlog.ResultSucceeded {

@@ -10,12 +10,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func waits(seconds int) func(*run.Options) {
-	return func(o *run.Options) { o.WaitForLock = seconds }
+func waits(seconds int) func(*request.Options) {
+	return func(o *request.Options) { o.WaitForLock = seconds }
 }
 
 // working is a run that has the lock and is in the middle of its work.
@@ -30,7 +31,7 @@ func working(w *world) *machine {
 func (m *machine) waitIn() *machine {
 	m.w.Helper()
 	m.step()
-	if last := m.steps[len(m.steps)-1]; last.Kind != run.StepWait || last.Seconds < 1 || last.Seconds > 10 {
+	if last := m.steps[len(m.steps)-1]; last.Kind != step.Wait || last.Seconds < 1 || last.Seconds > 10 {
 		m.w.Fatalf("run %s does not wait: %+v: %s", m.runID, last, m.w.story(m.runID))
 	}
 	return m
@@ -148,7 +149,7 @@ func TestTheWaitForALockTimesOut(t *testing.T) {
 	}
 	var seconds []int
 	for _, s := range m.steps {
-		if s.Kind == run.StepWait {
+		if s.Kind == step.Wait {
 			seconds = append(seconds, s.Seconds)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -17,8 +18,8 @@ type machine struct {
 	name, runID string
 	// next is the planner call to make, unless items are left.
 	next  run.PlannerInput
-	wave  run.Step
-	items []run.Item
+	wave  step.Step
+	items []step.Item
 	tries int
 	// twice makes every call twice, and compares what the planner answers.
 	twice bool
@@ -30,9 +31,9 @@ type machine struct {
 	failed error
 	result string
 	// steps are the planner's answers, in order.
-	steps []run.Step
+	steps []step.Step
 	// onItem, when set, may take the place of an item's call.
-	onItem func(it run.Item) (skip bool)
+	onItem func(it step.Item) (skip bool)
 }
 
 // stop ends the execution where it stands, without a word.
@@ -126,19 +127,19 @@ func (m *machine) untilClose() {
 }
 
 // plan asks the planner.
-func (m *machine) plan() (run.Step, error) {
+func (m *machine) plan() (step.Step, error) {
 	m.w.Helper()
-	var step run.Step
-	err := m.w.call(m.planner(m.w.engine), m.next, &step)
+	var current step.Step
+	err := m.w.call(m.planner(m.w.engine), m.next, &current)
 	if err == nil && m.twice {
-		var again run.Step
+		var again step.Step
 		if err := m.w.call(m.planner(m.w.engine), m.next, &again); err != nil {
 			m.w.Errorf("%s %d was answered, and fails when it is repeated: %v", m.next.Action, m.next.Decision, err)
-		} else if d := cmp.Diff(step, again); d != "" {
+		} else if d := cmp.Diff(current, again); d != "" {
 			m.w.Errorf("%s %d is answered in another way the second time:\n%s", m.next.Action, m.next.Decision, d)
 		}
 	}
-	return step, err
+	return current, err
 }
 
 // retry reports whether the state machine repeats the call.
@@ -154,43 +155,43 @@ func (m *machine) retry(err error) bool {
 }
 
 // follow does what a step says.
-func (m *machine) follow(step run.Step) {
+func (m *machine) follow(current step.Step) {
 	m.w.Helper()
-	m.next = run.PlannerInput{Action: run.ActionNext, RunID: step.RunID, Decision: step.Decision, Execution: m.next.Execution, Proceed: true}
-	switch step.Kind {
-	case run.StepNext:
-	case run.StepOpen:
+	m.next = run.PlannerInput{Action: run.ActionNext, RunID: current.RunID, Decision: current.Decision, Execution: m.next.Execution, Proceed: true}
+	switch current.Kind {
+	case step.Next:
+	case step.Open:
 		m.next.Action, m.next.Decision = run.ActionOpen, 0
-	case run.StepWave:
-		if len(step.Items) == 0 || len(step.Items) > 200 {
-			m.w.Errorf("a wave has %d items", len(step.Items))
+	case step.Wave:
+		if len(current.Items) == 0 || len(current.Items) > 200 {
+			m.w.Errorf("a wave has %d items", len(current.Items))
 		}
-		m.wave, m.items = step, step.Items
-	case run.StepWait:
-		if step.Seconds <= 0 {
-			m.w.Errorf("a wait of %d seconds", step.Seconds)
+		m.wave, m.items = current, current.Items
+	case step.Wait:
+		if current.Seconds <= 0 {
+			m.w.Errorf("a wait of %d seconds", current.Seconds)
 		}
-		if step.Decision < 1 {
-			m.w.Errorf("after a wait decision %d is to be asked for", step.Decision)
+		if current.Decision < 1 {
+			m.w.Errorf("after a wait decision %d is to be asked for", current.Decision)
 		}
-		m.w.clk.Advance(time.Duration(step.Seconds) * time.Second)
-	case run.StepContinue:
+		m.w.clk.Advance(time.Duration(current.Seconds) * time.Second)
+	case step.Continue:
 		// The predecessor waits for the successor, so for everybody else this is one execution.
-		m.next.Execution = step.Successor
-	case run.StepDone:
+		m.next.Execution = current.Successor
+	case step.Done:
 		m.next.Action, m.next.Decision = run.ActionClose, 0
-	case run.StepEnded:
+	case step.Ended:
 		m.ended, m.result = true, string(runlog.ResultSucceeded)
-	case run.StepRefused:
+	case step.Refused:
 		m.ended, m.result = true, string(runlog.ResultFailed)
 	default:
-		m.w.Errorf("the planner answers %q", step.Kind)
+		m.w.Errorf("the planner answers %q", current.Kind)
 		m.ended = true
 	}
 }
 
 // item makes the call of one item of the wave.
-func (m *machine) item(it run.Item) error {
+func (m *machine) item(it step.Item) error {
 	m.w.Helper()
 	times := 1
 	if m.twice {
@@ -259,7 +260,7 @@ func (m *machine) atItem(op string) func() bool {
 
 // atNext: the next call asks for a decision, after a wave.
 func (m *machine) atNext() bool {
-	return len(m.items) == 0 && m.next.Action == run.ActionNext && m.wave.Kind == run.StepWave
+	return len(m.items) == 0 && m.next.Action == run.ActionNext && m.wave.Kind == step.Wave
 }
 
 // atClose: the next call closes the run. That happens only after a slow invocation.
@@ -276,9 +277,9 @@ func (m *machine) provision(e *run.Engine, op string) (run.OperationStatus, erro
 }
 
 // ask asks the planner for a decision.
-func (m *machine) ask(e *run.Engine, decision int) (run.Step, error) {
+func (m *machine) ask(e *run.Engine, decision int) (step.Step, error) {
 	m.w.Helper()
-	var step run.Step
+	var step step.Step
 	err := m.w.call(m.planner(e), run.PlannerInput{Action: run.ActionNext, RunID: m.runID, Decision: decision, Proceed: true}, &step)
 	return step, err
 }

@@ -16,7 +16,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
 	"github.com/slipway-cdk/slipway/pkg/aws/macro/macrotest"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -28,7 +31,7 @@ type macroWorld struct {
 	service *macrotest.Service
 	// failure is why the macro fails; actings are on whose behalf it was called.
 	failure string
-	actings []run.Acting
+	actings []acting.Acting
 	// mu protects actings, because the stacks of a deployment are planned concurrently.
 	mu sync.Mutex
 }
@@ -49,7 +52,7 @@ func (mw *macroWorld) process(holder string) *run.Engine {
 
 func (mw *macroWorld) around(ctx context.Context, call string, do func() error) error {
 	mw.mu.Lock()
-	mw.actings = append(mw.actings, run.ActingOf(ctx))
+	mw.actings = append(mw.actings, acting.Of(ctx))
 	mw.mu.Unlock()
 	return mw.faults.around(call, do)
 }
@@ -107,7 +110,7 @@ func TestMacrosRunOnceForADeploymentAndItsStacks(t *testing.T) {
 	mw := newMacroWorld(t)
 	m := mw.submitApp(twoOfMacros())
 	m.step()
-	if got := len(mw.service.Standing()); got != 2 || m.steps[0].Kind != run.StepWait {
+	if got := len(mw.service.Standing()); got != 2 || m.steps[0].Kind != step.Wait {
 		t.Errorf("after the first look %d change sets are being made, and the answer is %+v", got, m.steps[0])
 	}
 	mw.succeeded(mw.finish(m), did(counts{Created: 4}))
@@ -175,7 +178,7 @@ func TestMacrosRunAgainForOtherParameters(t *testing.T) {
 	template["Parameters"] = object{"Size": object{"Type": "String", "Default": "s"}}
 	deploy := func(parameters map[string]string) {
 		t.Helper()
-		m := mw.submit(order{template: template, change: func(r *run.Request) { r.Stacks[0].Parameters = parameters }})
+		m := mw.submit(order{template: template, change: func(r *request.Request) { r.Stacks[0].Parameters = parameters }})
 		mw.succeeded(mw.finish(m))
 	}
 	deploy(nil)
@@ -270,11 +273,11 @@ func TestALateProcessLeavesNoStack(t *testing.T) {
 	twin := mw.process("process-2")
 	mw.faults.meanwhile("create change set", func() {
 		for range 10 {
-			step := must(m.ask(twin, 1))(t)
-			if step.Kind != run.StepWait {
+			current := must(m.ask(twin, 1))(t)
+			if current.Kind != step.Wait {
 				break
 			}
-			mw.clk.Advance(time.Duration(step.Seconds) * time.Second)
+			mw.clk.Advance(time.Duration(current.Seconds) * time.Second)
 		}
 		mw.clean()
 	})
@@ -372,8 +375,8 @@ func TestAStackThatCannotBeDeletedIsAWarningAndKeepsNoRunFromClosing(t *testing.
 
 func TestTheRoleOfTheStackIsThatOfItsMacrosAndOfTheirCleanup(t *testing.T) {
 	mw := newMacroWorld(t)
-	role := run.Role{ARN: "arn:aws:iam::" + account + ":role/r", ExternalID: "x"}
-	m := mw.submit(order{template: queuesOf("A"), change: func(r *run.Request) { r.Stacks[0].Role = &role }})
+	role := acting.Role{ARN: "arn:aws:iam::" + account + ":role/r", ExternalID: "x"}
+	m := mw.submit(order{template: queuesOf("A"), change: func(r *request.Request) { r.Stacks[0].Role = &role }})
 	m.step()
 	mw.cancel(m.runID)
 	mw.finish(m)

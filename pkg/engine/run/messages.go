@@ -1,6 +1,7 @@
 package run
 
 import (
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -24,8 +25,8 @@ type PlannerInput struct {
 	Action string `json:"action"`
 	RunID  string `json:"runId"`
 	// Command and Upload are the command and the upload to admit (admit).
-	Command runlog.Command `json:"command,omitempty"`
-	Upload  *UploadRef     `json:"upload,omitempty"`
+	Command runlog.Command       `json:"command,omitempty"`
+	Upload  *execution.UploadRef `json:"upload,omitempty"`
 	// Decision is the number of the requested decision (next).
 	Decision int `json:"decision,omitempty"`
 	// Last is the output of the state machine's previous state, and Retries is how often it has retried this request (next).

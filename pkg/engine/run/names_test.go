@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func importExisting(o *run.Options) { o.ImportExisting = true }
+func importExisting(o *request.Options) { o.ImportExisting = true }
 
 func namedBucket(policy string) object {
 	return object{"Type": "AWS::S3::Bucket", "DeletionPolicy": policy, "Properties": object{"BucketName": "logs"}}
@@ -60,7 +60,7 @@ func TestADeniedReadOfANameWarnsAndImportsNothing(t *testing.T) {
 	w.cloud.unread = func(context.Context, provider.Request) *provider.Error {
 		return &provider.Error{Kind: provider.KindAccessDenied, Message: "not authorized to perform: s3:GetBucketTagging"}
 	}
-	a := app{command: runlog.CommandDeploy, options: run.Options{ImportExisting: true}, stacks: []appStack{{name: "App", template: resources(object{"Logs": namedBucket("Retain")})}}}
+	a := app{command: runlog.CommandDeploy, options: request.Options{ImportExisting: true}, stacks: []appStack{{name: "App", template: resources(object{"Logs": namedBucket("Retain")})}}}
 	h := w.finish(w.submitApp(a))
 	w.holds(h, calls("create Logs"), says("s3:GetBucketTagging"))
 }
@@ -91,7 +91,7 @@ func TestANameThatTheDeploymentFreesIsNotTaken(t *testing.T) {
 
 func TestTwoDeploysCantImportOneResource(t *testing.T) {
 	importing := func(stack string) order {
-		return order{stack: stack, template: resources(object{"Logs": namedBucket("Retain")}), options: run.Options{ImportExisting: true}}
+		return order{stack: stack, template: resources(object{"Logs": namedBucket("Retain")}), options: request.Options{ImportExisting: true}}
 	}
 	w := worldWithBucket(t)
 	first, second := w.submit(importing("App")), w.submit(importing("Other"))
@@ -110,7 +110,7 @@ func TestACustomResourceIsRecreatedOnlyWithConsentAndDeletedFirst(t *testing.T) 
 	stack := resources(object{"C": object{"Type": "Custom::Thing", "Properties": object{"ServiceToken": "arn:aws:lambda:eu-west-1:1:function:f"}}})
 	w.succeeded(w.deploy(stack))
 	w.cloud.forget()
-	recreating := func(o *run.Options) { o.Recreate = []string{"C"} }
-	w.failed(w.deploy(stack, recreating, func(o *run.Options) { o.ForceStatefulRecreation = false }), says("may lose data"), calls())
+	recreating := func(o *request.Options) { o.Recreate = []string{"C"} }
+	w.failed(w.deploy(stack, recreating, func(o *request.Options) { o.ForceStatefulRecreation = false }), says("may lose data"), calls())
 	w.succeeded(w.deploy(stack, recreating), calls("delete C", "create C"))
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -70,7 +70,7 @@ func TestAFailureAtAnyDepthIsRolledBackAtAllOfThem(t *testing.T) {
 		w.failed(w.deployAll(w.levels("2", bad)), first)
 		w.succeeded(w.deployAll(w.levels("1", 0)), calls())
 
-		left := app{command: runlog.CommandDeploy, stacks: []appStack{w.levels("2", bad)}, options: run.Options{NoRollback: true}}
+		left := app{command: runlog.CommandDeploy, stacks: []appStack{w.levels("2", bad)}, options: request.Options{NoRollback: true}}
 		w.failed(w.finish(w.submitApp(left)), lives(7))
 		w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}})), first)
 
@@ -113,10 +113,10 @@ func TestARollbackReachesANestedStackWhoseResourceReportsNothing(t *testing.T) {
 
 	r["Bad"], w.ssm["/read"] = with(showing("bad"), object{"DependsOn": "Kid"}), "after"
 	w.failed(w.deployAll(s), calls("update T", "create Bad", "update T"))
-	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})))
+	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{NoRollback: true}})))
 	equal(t, "after", shown(), "the failed deploy leaves %v")
 
-	elsewhere := order{command: runlog.CommandRollback, change: func(r *run.Request) { r.Stacks[0].Account = "222222222222" }}
+	elsewhere := order{command: runlog.CommandRollback, change: func(r *request.Request) { r.Stacks[0].Account = "222222222222" }}
 	w.failed(w.finish(w.submit(elsewhere)), says("is deployed in account "+account))
 	w.succeeded(w.finish(w.submit(order{command: runlog.CommandRollback})), silent("can't be restored"))
 	equal(t, "before", shown(), "the rollback leaves %v")
@@ -150,7 +150,7 @@ func TestThePlanOfARollbackShowsANestedStackThatIsRevertedAndThenDeleted(t *test
 		s := taker(r)
 		r["Kid"], s.nested = w.nesting(resources(inner), nil, nil)
 		w.cloud.script("create Bad", script{fails: failsFirst()})
-		w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})))
+		w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{NoRollback: true}})))
 	}
 	stacks := []appStack{taker(object{"Own": showing("own")})}
 	h := w.finish(w.submitApp(app{command: runlog.CommandPlan, of: runlog.CommandRollback, stacks: stacks}))

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -79,7 +80,7 @@ func TestANestedStackThatHasCreatedNothingLeavesNoJournal(t *testing.T) {
 	w := newWorld(t)
 	kid, nested := w.nesting(resources(object{"Bad": showing("bad")}), nil, nil)
 	s := appStack{name: "App", template: resources(object{"A": showing("a"), "Kid": kid}), nested: nested}
-	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}})), lives(1))
+	w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{NoRollback: true}})), lives(1))
 	w.succeeded(w.destroyStacks("App"))
 	w.noJournals()
 }
@@ -117,7 +118,7 @@ func TestCancellingAStackCancelsThoseInIt(t *testing.T) {
 func TestANestedStackWhoseStartWasLostIsStartedAgain(t *testing.T) {
 	w, m := changingLevels(t)
 	starts := 0
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		if it.Op == "Kid" {
 			starts++
 		}
@@ -160,13 +161,13 @@ func TestNestedStacksSideBySideAreEachRolledBackWithWhatTheyPublish(t *testing.T
 	w, from := newWorld(t), appStack{name: "Giver", template: publishing(row(), "v")}
 	version := func(v string, r object) app {
 		s := taker(r)
-		s.nested = map[string]run.NestedTemplate{}
+		s.nested = map[string]request.Nested{}
 		for _, id := range []string{"A", "B"} {
 			inner := with(one(id+"T", showing(importOf("out"))), object{"Outputs": object{"O": object{"Value": v, "Export": object{"Name": id}}}})
 			kid, templates := w.nesting(inner, nil, nil)
 			r[id], s.nested[id] = kid, templates["Kid"]
 		}
-		return app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{NoRollback: true}}
+		return app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{NoRollback: true}}
 	}
 	w.succeeded(w.deployAll(from))
 	w.succeeded(w.finish(w.submitApp(version("1", object{}))))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -37,7 +37,7 @@ func TestARollbackIsCompleteWhateverANewNestedStackRetains(t *testing.T) {
 			w := newWorld(t, "depth ", bad, ", rolled back later ", later)
 			w.succeeded(w.deployAll(taker(object{"Old": showing("old")})))
 			for range 2 { // The second attempt adopts the orphan, and makes it one again.
-				h := w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{w.retaining(bad)}, options: run.Options{NoRollback: later}}))
+				h := w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{w.retaining(bad)}, options: request.Options{NoRollback: later}}))
 				w.failed(h)
 				if later {
 					w.succeeded(w.rollBackApp())

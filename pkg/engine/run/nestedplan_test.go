@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -33,11 +33,11 @@ func kid(declared object, members object) object {
 var text = object{"Type": "String"}
 
 // planRecursively plans the stack App and what is nested in it, as diff --recursive does. The views are by stack.
-func planRecursively(w *world, parent object, nested map[string]run.NestedTemplate, change ...func(*run.Request)) (runlog.Header, map[string]plan.StackView) {
+func planRecursively(w *world, parent object, nested map[string]request.Nested, change ...func(*request.Request)) (runlog.Header, map[string]plan.StackView) {
 	w.Helper()
 	m := w.submit(order{
-		stack: "App", command: runlog.CommandPlan, template: parent, options: run.Options{Lenient: true, Recursive: true},
-		change: func(r *run.Request) {
+		stack: "App", command: runlog.CommandPlan, template: parent, options: request.Options{Lenient: true, Recursive: true},
+		change: func(r *request.Request) {
 			r.Of, r.Stacks[0].Nested = runlog.CommandDeploy, nested
 			for _, fn := range change {
 				fn(r)
@@ -82,9 +82,9 @@ func TestNestedStacksArePlannedWithWhatTheirParentPasses(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t)
-			nested := map[string]run.NestedTemplate{}
+			nested := map[string]request.Nested{}
 			if c.kid != nil {
-				nested["Kid"] = run.NestedTemplate{TemplateKey: w.store(c.kid)}
+				nested["Kid"] = request.Nested{TemplateKey: w.store(c.kid)}
 			}
 			h, views := planRecursively(w, resources(object{"Kid": nestedIn(c.parameters), "Late": topic(object{})}), nested)
 			if c.refused != "" {
@@ -123,7 +123,7 @@ func TestStacksInNestedStacksArePlannedToo(t *testing.T) {
 	leaf := w.store(kid(text, nil))
 	inner := resources(object{"Leaf": nestedIn(object{"P": ref("P")}), "Own": topic(object{})})
 	inner["Parameters"] = object{"P": text}
-	nested := map[string]run.NestedTemplate{"Kid": {TemplateKey: w.store(inner), Nested: map[string]run.NestedTemplate{"Leaf": {TemplateKey: leaf}}}}
+	nested := map[string]request.Nested{"Kid": {TemplateKey: w.store(inner), Nested: map[string]request.Nested{"Leaf": {TemplateKey: leaf}}}}
 	_, views := planRecursively(w, one("Kid", nestedIn(object{"P": "deep"})), nested)
 	kidName := state.NestedStackName("App", "Kid")
 	v, ok := views[state.NestedStackName(kidName, "Leaf")]
@@ -138,7 +138,7 @@ func TestASecretIsNotPassedToANestedStack(t *testing.T) {
 	parent["Parameters"] = object{"Password": object{"Type": "String", "NoEcho": true, "Default": firstPassword}}
 	template := kid(text, object{"Conditions": object{"C": object{"Fn::Equals": []any{ref("P"), "x"}}}})
 	template["Parameters"].(object)["Q"] = text
-	_, views := planRecursively(w, parent, map[string]run.NestedTemplate{"Kid": {TemplateKey: w.store(template)}})
+	_, views := planRecursively(w, parent, map[string]request.Nested{"Kid": {TemplateKey: w.store(template)}})
 	if v := views[state.NestedStackName("App", "Kid")]; v.Nested == nil || !strings.Contains(v.Nested.Undecided, "the condition C needs the parameter P") {
 		t.Errorf("got the plan %+v, want it to be undecided because the condition C needs the parameter P", v)
 	}

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -35,7 +35,7 @@ func vpcWith(more object) object {
 	return with(object{"Vpc": typed("EC2::VPC", object{"CidrBlock": "10.0.0.0/16"})}, more)
 }
 
-func (w *world) deployResources(r object, options run.Options) runlog.Header {
+func (w *world) deployResources(r object, options request.Options) runlog.Header {
 	w.Helper()
 	w.cloud.forget()
 	return w.finish(w.submitApp(app{command: runlog.CommandDeploy, options: options, stacks: []appStack{{name: "App", template: resources(r)}}}))
@@ -44,7 +44,7 @@ func (w *world) deployResources(r object, options run.Options) runlog.Header {
 // networkEdit is a deploy of after over before. conflict is what conflictsAre expects, or "".
 type networkEdit struct {
 	before, after object
-	options       run.Options
+	options       request.Options
 	conflict      string
 }
 
@@ -52,7 +52,7 @@ func checkNetworkEdits(t *testing.T, edits map[string]networkEdit) {
 	for name, e := range edits {
 		w := newWorld(t, name)
 		w.strays = true // Some edits retain a resource.
-		w.succeeded(w.deployResources(e.before, run.Options{}))
+		w.succeeded(w.deployResources(e.before, request.Options{}))
 
 		e.options.ForceStatefulRecreation = true
 		h := w.deployResources(e.after, e.options)
@@ -86,8 +86,8 @@ func TestASubnetMustNotOverlapADeployedOne(t *testing.T) {
 		"the VPC is replaced":          {before: deployed, after: object{"Vpc": otherVPC, "A": narrow}},
 		"the subnet gets a new VPC":    {before: deployed, after: vpcWith(object{"Other": otherVPC, "A": subnetOf(ref("Other"), "10.0.0.0/19")})},
 		"the subnet gets another VPC":  {before: deployed, after: vpcWith(object{"A": subnetOf("vpc-2", "10.0.0.0/19")})},
-		"the old one is deleted first": {before: inZone("a"), after: inZone("b"), options: run.Options{Replace: true}},
-		"validation is off":            {before: deployed, after: vpcWith(object{"B": narrow}), options: run.Options{DisableValidation: true}, conflict: warned},
+		"the old one is deleted first": {before: inZone("a"), after: inZone("b"), options: request.Options{Replace: true}},
+		"validation is off":            {before: deployed, after: vpcWith(object{"B": narrow}), options: request.Options{DisableValidation: true}, conflict: warned},
 		"the VPC is unknown": {
 			before: deployed, after: vpcWith(object{"T": topic(object{}), "B": subnetOf(att("T", "TopicName"), "10.0.0.0/19")}), conflict: warned,
 		},
@@ -104,22 +104,22 @@ func TestASubnetMustNotOverlapADeployedOne(t *testing.T) {
 func subnetWorld(t *testing.T) (*world, object) {
 	w := newWorld(t)
 	w.cloud.script("create Vpc", script{id: "vpc-1"})
-	w.succeeded(w.deployResources(vpcWith(object{"A": subnetOf(ref("Vpc"), "10.0.0.0/18")}), run.Options{}))
+	w.succeeded(w.deployResources(vpcWith(object{"A": subnetOf(ref("Vpc"), "10.0.0.0/18")}), request.Options{}))
 	return w, vpcWith(object{"B": subnetOf(ref("Vpc"), "10.0.0.0/19")})
 }
 
 func TestABlockIsFreeAfterASeparateDeploy(t *testing.T) {
 	w, overlapping := subnetWorld(t)
-	w.failed(w.deployResources(overlapping, run.Options{}), says("A has 10.0.0.0/18 in vpc-1"), advises("separate deploy"))
+	w.failed(w.deployResources(overlapping, request.Options{}), says("A has 10.0.0.0/18 in vpc-1"), advises("separate deploy"))
 
-	w.succeeded(w.deployResources(vpcWith(nil), run.Options{}))
-	w.succeeded(w.deployResources(overlapping, run.Options{}), conflictsAre())
+	w.succeeded(w.deployResources(vpcWith(nil), request.Options{}))
+	w.succeeded(w.deployResources(overlapping, request.Options{}), conflictsAre())
 }
 
 func TestVPCsAreComparedByPhysicalID(t *testing.T) {
 	w, _ := subnetWorld(t)
 	byID := object{"B": subnetOf("vpc-1", "10.0.0.0/19")}
-	w.failed(w.deployResources(vpcWith(byID), run.Options{}), conflictsAre("error App/B Properties.CidrBlock"))
+	w.failed(w.deployResources(vpcWith(byID), request.Options{}), conflictsAre("error App/B Properties.CidrBlock"))
 
 	network := appStack{name: "App", template: resources(vpcWith(object{"A": subnetOf(ref("Vpc"), "10.0.0.0/18")}))}
 	other := appStack{name: "Other", template: resources(byID), dependsOn: []string{"App"}}
@@ -141,7 +141,7 @@ func TestOnlyASubnetThatExistsIsInTheWay(t *testing.T) {
 			}
 			return nil
 		}
-		w.succeeded(w.deployResources(overlapping, run.Options{}), conflictsAre(want...))
+		w.succeeded(w.deployResources(overlapping, request.Options{}), conflictsAre(want...))
 	}
 }
 
@@ -149,9 +149,9 @@ func TestASubnetWhoseDeleteHasFailedIsInTheWay(t *testing.T) {
 	w, overlapping := subnetWorld(t)
 	elsewhere := object{"A": subnetOf(ref("Vpc"), "10.0.64.0/18")}
 	w.cloud.script("delete A", script{fails: fails(provider.KindInvalid)})
-	w.partial(w.deployResources(vpcWith(elsewhere), run.Options{}))
+	w.partial(w.deployResources(vpcWith(elsewhere), request.Options{}))
 
-	w.failed(w.deployResources(with(overlapping, elsewhere), run.Options{}), conflictsAre("error App/B Properties.CidrBlock"), says("the old A"))
+	w.failed(w.deployResources(with(overlapping, elsewhere), request.Options{}), conflictsAre("error App/B Properties.CidrBlock"), says("the old A"))
 }
 
 func TestAStacksOwnRunChecksItsSubnets(t *testing.T) {
@@ -168,7 +168,7 @@ func TestADiffWarnsOfAnOverlap(t *testing.T) {
 
 func TestARevertIsNotRefusedForAnOverlap(t *testing.T) {
 	w, overlapping := subnetWorld(t)
-	revert := order{template: resources(overlapping), change: func(req *run.Request) { req.Stacks[0].Restore = &restore.Spec{Revert: true} }}
+	revert := order{template: resources(overlapping), change: func(req *request.Request) { req.Stacks[0].Restore = &restore.Spec{Revert: true} }}
 	w.succeeded(w.finish(w.submit(revert)))
 }
 
@@ -229,7 +229,7 @@ func TestATargetGroupMustNotGetASecondLoadBalancer(t *testing.T) {
 		"the load balancer is replaced":      {before: site(), after: site(internal), conflict: refused},
 		"the listener moves to another":      {before: site(), after: site(object{"Web": listenerOf("Two", 80, "Blue")}), conflict: refused},
 		"an update takes a group in use":     {before: site(second), after: site(second, object{"Web": listenerOf("One", 80, "Green")}), conflict: refused},
-		"the old one is deleted first":       {before: site(named("internet-facing")), after: site(named("internal")), options: run.Options{Replace: true}},
+		"the old one is deleted first":       {before: site(named("internet-facing")), after: site(named("internal")), options: request.Options{Replace: true}},
 		"the same one gets another listener": {before: site(), after: site(object{"Tls": listenerOf("One", 443, "Blue"), "Rule": weightedRule(ref("Tls"), "Blue")})},
 		"the target group is new":            {before: site(), after: site(internal, object{"New": elb("TargetGroup", object{}), "Web": listenerOf("One", 80, "New")})},
 		"the target group is replaced":       {before: site(), after: site(internal, object{"Blue": elb("TargetGroup", object{"Port": 81})})},
@@ -265,10 +265,10 @@ func TestATargetGroupMustNotGetASecondLoadBalancer(t *testing.T) {
 func TestAListenerThatNoLongerForwardsToItsGroupRefusesNothing(t *testing.T) {
 	w := newWorld(t)
 	site := object{"One": elb("LoadBalancer", object{}), "Two": elb("LoadBalancer", object{}), "Blue": elb("TargetGroup", object{}), "Web": listenerOf("One", 80, "Blue")}
-	w.succeeded(w.deployResources(site, run.Options{}))
+	w.succeeded(w.deployResources(site, request.Options{}))
 	w.cloud.live[w.record("App").Resources["Web"].PhysicalID].Properties["DefaultActions"] = []any{object{"TargetGroupArn": "green"}}
 
-	h := w.deployResources(with(site, object{"Second": listenerOf("Two", 80, "Blue")}), run.Options{})
+	h := w.deployResources(with(site, object{"Second": listenerOf("Two", 80, "Blue")}), request.Options{})
 	w.succeeded(h, conflictsAre("warning App/Second Properties.DefaultActions"))
 }
 
@@ -283,8 +283,8 @@ func TestADeployWithoutCloudControlMakesNoRequestForTheseChecks(t *testing.T) {
 	r := vpcWith(object{
 		"A": subnetOf(ref("Vpc"), "10.0.0.0/18"), "One": elb("LoadBalancer", object{}), "Blue": elb("TargetGroup", object{}), "Web": listenerOf("One", 80, "Blue"),
 	})
-	w.succeeded(w.deployResources(r, run.Options{}))
-	w.succeeded(w.deployResources(with(r, object{"B": subnetOf(ref("Vpc"), "10.0.64.0/18"), "Tls": listenerOf("One", 443, "Blue")}), run.Options{}))
+	w.succeeded(w.deployResources(r, request.Options{}))
+	w.succeeded(w.deployResources(with(r, object{"B": subnetOf(ref("Vpc"), "10.0.64.0/18"), "Tls": listenerOf("One", 443, "Blue")}), request.Options{}))
 
 	equal(t, int32(0), registry.requests.Load(), "the registry gets %d requests")
 	equal(t, int32(0), reads.Load(), "the providers get %d reads")

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -71,7 +71,7 @@ func TestTheWaitForEventualConsistencyEndsDespiteCrashes(t *testing.T) {
 		w.cloud.script("create Reader", script{fails: refuses(never, provider.KindAccessDenied, "AccessDenied", "Access denied")})
 		m := w.submitDeploy(pair())
 		began, n := w.clk.Now(), 0
-		m.onItem = func(it run.Item) bool {
+		m.onItem = func(it step.Item) bool {
 			if it.Op != "Reader" {
 				return false
 			}

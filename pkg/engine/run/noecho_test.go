@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	enginesecrets "github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -51,11 +52,11 @@ func hidden(a, b object) object {
 func withPassword() object { return object{"Fn::Sub": "is ${Password}"} }
 
 // deployWith deploys with values for the parameters, as a plane does: what is NoEcho goes into the vault.
-func (w *world) deployWith(template object, values map[string]string, change ...func(*run.Request)) runlog.Header {
+func (w *world) deployWith(template object, values map[string]string, change ...func(*request.Request)) runlog.Header {
 	w.Helper()
 	return w.finish(w.submit(order{
-		stack: "App", command: runlog.CommandDeploy, template: template, options: run.Options{ForceStatefulRecreation: true},
-		change: func(r *run.Request) {
+		stack: "App", command: runlog.CommandDeploy, template: template, options: request.Options{ForceStatefulRecreation: true},
+		change: func(r *request.Request) {
 			var err error
 			if r.Stacks[0].Parameters, r.Stacks[0].NoEcho, err = w.engine.SealParameters(w.Context(), r.RunID, encoded(template), values); err != nil {
 				w.Fatal(err)
@@ -271,7 +272,7 @@ func TestANoEchoParameterNeedsAVault(t *testing.T) {
 	}
 	template["Parameters"].(object)["Password"].(object)["Default"] = "default"
 	w.failed(w.deploy(template), says("no run vault"), calls())
-	h := w.finish(w.submit(order{template: template, change: func(r *run.Request) {
+	h := w.finish(w.submit(order{template: template, change: func(r *request.Request) {
 		r.Stacks[0].NoEcho = map[string]string{"Password": "handle"}
 	}}))
 	w.failed(h, says("no run vault"))
@@ -345,7 +346,7 @@ func TestAValueThatWasGivenStaysAsLongAsItIsAllowed(t *testing.T) {
 func TestTheDefaultOfANoEchoParameterIsSentAndNotKept(t *testing.T) {
 	w, template := secretWorld(t), one("A", showing(withPassword()))
 	template["Parameters"] = object{"Password": object{"Type": "String", "NoEcho": true, "Default": firstPassword}}
-	w.succeeded(w.finish(w.submit(order{change: func(r *run.Request) {
+	w.succeeded(w.finish(w.submit(order{change: func(r *request.Request) {
 		body, defaults, err := enginesecrets.SealDefaults(t.Context(), w.engine.Vault, r.RunID, encoded(template))
 		equal(t, nil, err, "%v")
 		r.Stacks[0].Defaults = defaults
@@ -392,7 +393,7 @@ func TestASecretIsSentAgainAfterItsUpdateHasFailed(t *testing.T) {
 			w := secretWorld(t)
 			w.succeeded(w.deployWith(template, password(firstPassword)))
 			w.cloud.script("update A", script{fails: failsFirst()})
-			w.failed(w.deployWith(template, password(secondPassword), func(r *run.Request) { r.Options.NoRollback = noRollback }))
+			w.failed(w.deployWith(template, password(secondPassword), func(r *request.Request) { r.Options.NoRollback = noRollback }))
 
 			w.cloud.forget()
 			w.succeeded(w.deployWith(template, password(next)))

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -15,7 +15,7 @@ func TestARunOpensAtTheFirstCall(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	m.step()
-	if d := cmp.Diff([]run.StepKind{run.StepWave}, kinds(m)); d != "" || m.tries != 0 || w.header(m.runID).Status != runlog.StatusOpen {
+	if d := cmp.Diff([]step.Kind{step.Wave}, kinds(m)); d != "" || m.tries != 0 || w.header(m.runID).Status != runlog.StatusOpen {
 		t.Errorf("after %d tries, steps (-want +got):\n%s", m.tries, d)
 	}
 }
@@ -24,16 +24,16 @@ func TestARunOpensAtTheFirstCall(t *testing.T) {
 func TestOfTwoOpensOneIsEnough(t *testing.T) {
 	for name, c := range map[string]struct {
 		meanwhile func(w *world, m *machine)
-		kind      run.StepKind
+		kind      step.Kind
 		result    runlog.Result
 	}{
 		"a twin opens it": {func(w *world, m *machine) {
-			var step run.Step
-			if err := w.call(w.process("process-2").HandlePlanner, m.next, &step); err != nil || step.Kind != run.StepWave {
-				w.Errorf("the twin answers %+v, %v", step, err)
+			var current step.Step
+			if err := w.call(w.process("process-2").HandlePlanner, m.next, &current); err != nil || current.Kind != step.Wave {
+				w.Errorf("the twin answers %+v, %v", current, err)
 			}
-		}, run.StepWave, runlog.ResultSucceeded},
-		"it is settled": {func(w *world, m *machine) { w.settle(w.process("process-2"), m.runID) }, run.StepRefused, runlog.ResultFailed},
+		}, step.Wave, runlog.ResultSucceeded},
+		"it is settled": {func(w *world, m *machine) { w.settle(w.process("process-2"), m.runID) }, step.Refused, runlog.ResultFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -26,7 +26,7 @@ func TestEveryEventOfAResourceSaysWhereItComesFrom(t *testing.T) {
 			"Slow": topic(object{}), "Bad": madeAt("App/Bad", topic(object{"DisplayName": ref("Slow")})),
 			"Late": madeAt("App/Late", topic(object{"DisplayName": ref("Bad")})),
 		}),
-		change: func(r *run.Request) {
+		change: func(r *request.Request) {
 			r.Stacks[0].Constructs = &construct.Tree{Resources: map[string]construct.Origin{"Slow": want["Slow"]}}
 		},
 	}))

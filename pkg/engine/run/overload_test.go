@@ -12,8 +12,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -72,8 +74,8 @@ func TestThrottlingBySTSUsesNoAttemptOfAnOperation(t *testing.T) {
 			h.engine.Roles = h
 			h.throttleFrom("STS", longThrottling, from)
 			began := time.Now()
-			stack := h.execute(h.submit(order{template: one("A", topic(object{})), change: func(r *run.Request) {
-				r.Stacks[0].Role = &run.Role{ARN: "arn:aws:iam::" + account + ":role/deploy"}
+			stack := h.execute(h.submit(order{template: one("A", topic(object{})), change: func(r *request.Request) {
+				r.Stacks[0].Role = &acting.Role{ARN: "arn:aws:iam::" + account + ":role/deploy"}
 			}}))
 			h.succeeded(stack, calls("create A"))
 			equal(h, true, time.Since(began) >= longThrottling, "the deploy has waited for STS: %v")
@@ -179,7 +181,7 @@ func TestProvisionersDoNotWaitInLambdaForSlowResources(t *testing.T) {
 		onControlPlane(t, func(h *hosted) {
 			const n, takes = 5, 20 * time.Minute
 			began := time.Now()
-			m := h.submit(order{template: topics(h.world, "T", n, takes), change: func(r *run.Request) { r.Width = width }})
+			m := h.submit(order{template: topics(h.world, "T", n, takes), change: func(r *request.Request) { r.Width = width }})
 			h.succeeded(h.execute(m), did(counts{Created: n}))
 			if h.provisioning > n*40*time.Second {
 				h.Errorf("width %d: the provisioners ran for %s", width, h.provisioning)
@@ -197,10 +199,10 @@ func TestProvisionersDoNotWaitInLambdaForSlowResources(t *testing.T) {
 func TestTheWidthLimitsAWaveAndNotTheOperationsInFlight(t *testing.T) {
 	w := newWorld(t)
 	w.engine.Wake = func(context.Context, string) error { return nil }
-	m := w.submit(order{template: topics(w, "T", 5, 3*time.Minute), change: func(r *run.Request) { r.Width = 2 }})
+	m := w.submit(order{template: topics(w, "T", 5, 3*time.Minute), change: func(r *request.Request) { r.Width = 2 }})
 	w.succeeded(w.finish(m), did(counts{Created: 5}))
 	var order []string
-	for i, s := range slices.DeleteFunc(m.steps, func(s run.Step) bool { return s.Kind != run.StepWave }) {
+	for i, s := range slices.DeleteFunc(m.steps, func(s step.Step) bool { return s.Kind != step.Wave }) {
 		if len(s.Items) > 2 || i < 2 && s.Slice != 1 {
 			t.Errorf("wave %d has %d items and a slice of %d seconds", s.Wave, len(s.Items), s.Slice)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/pace"
@@ -140,7 +141,7 @@ func TestAnotherServiceIsNotHeldBack(t *testing.T) {
 	}
 	m := w.submitDeploy(template)
 	perWave := map[int]bool{}
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		if it.LogicalID[0] == 'Q' {
 			perWave[m.wave.Wave] = true
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -19,7 +20,7 @@ func bucket(properties object) object {
 	return object{"Type": "AWS::S3::Bucket", "Properties": properties}
 }
 
-func unforced(o *run.Options) { o.ForceStatefulRecreation = false }
+func unforced(o *request.Options) { o.ForceStatefulRecreation = false }
 
 func TestReplacingAStatefulResourceNeedsConsent(t *testing.T) {
 	for _, c := range []struct {
@@ -48,7 +49,7 @@ func TestReplacingAStatefulResourceNeedsConsent(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("B", bucket(object{"BucketName": "one"})))
 	h := w.finish(w.submitApp(app{
-		command: runlog.CommandPlan, of: runlog.CommandDeploy, options: run.Options{Lenient: true},
+		command: runlog.CommandPlan, of: runlog.CommandDeploy, options: request.Options{Lenient: true},
 		stacks: []appStack{{name: "App", template: one("B", bucket(object{"BucketName": "two"}))}},
 	}))
 	if h.Result != runlog.ResultSucceeded || len(h.Diagnostics) != 1 || h.Diagnostics[0].Severity != diag.Warning || !told(h, "BucketName") {
@@ -65,7 +66,7 @@ func TestAReadOnlyPlanAcceptsADamagedButReadableState(t *testing.T) {
 			w := newWorld(t)
 			w.putRaw(w.states.StateKey("App", region), body)
 			h := w.finish(w.submitApp(app{
-				command: runlog.CommandPlan, of: runlog.CommandDeploy, options: run.Options{Lenient: lenient}, stacks: []appStack{{name: "App", template: before()}},
+				command: runlog.CommandPlan, of: runlog.CommandDeploy, options: request.Options{Lenient: lenient}, stacks: []appStack{{name: "App", template: before()}},
 			}))
 			if ok := h.Result == runlog.ResultSucceeded; ok != (planned && lenient) || len(h.Diagnostics) == 0 {
 				t.Errorf("%s, lenient %v: %s %v", body, lenient, h.Result, h.Diagnostics)
@@ -112,7 +113,7 @@ func TestAnUploadedAssetNeedsAnUploadReader(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
 	req := w.request(m.runID)
-	req.Upload = &run.Upload{}
+	req.Upload = &request.Upload{}
 	w.put("slipway/runs/"+m.runID+"/request.json", req)
 	w.failed(w.finish(m), because("", "nothing here can read uploads"))
 	equal(t, 0, w.published["code"], "it was published %d times")
@@ -151,7 +152,7 @@ type planReports struct {
 	views []plan.StackView
 }
 
-func (r *planReports) Planned(_ context.Context, _ run.Request, views []plan.StackView) error {
+func (r *planReports) Planned(_ context.Context, _ request.Request, views []plan.StackView) error {
 	if r.fails != nil {
 		err := r.fails
 		r.fails = nil
@@ -185,8 +186,8 @@ func TestARunThatWaitedExplainsHowToContinueWithoutTheShownPlan(t *testing.T) {
 		w.finish(planned)
 		w.deploy(after())
 		h := w.finish(w.submit(order{
-			template: before(), options: run.Options{WaitForLock: wait, ForceStatefulRecreation: true},
-			change: func(r *run.Request) { r.PlanRun = planned.runID },
+			template: before(), options: request.Options{WaitForLock: wait, ForceStatefulRecreation: true},
+			change: func(r *request.Request) { r.PlanRun = planned.runID },
 		}))
 		if h.Result != runlog.ResultFailed || !told(h, "has changed since its plan was shown") || strings.Contains(nextSteps(h), "--yes") != (wait > 0) {
 			t.Errorf("waiting for %d seconds: %s %v", wait, h.Result, h.Diagnostics)
@@ -216,7 +217,7 @@ func TestADeployIsBoundToThePlanThatWasShown(t *testing.T) {
 			if meanwhile {
 				w.deploy(resources(object{"Same": topic(object{"DisplayName": "other"})}))
 			}
-			m := w.submit(order{template: after(), change: func(r *run.Request) {
+			m := w.submit(order{template: after(), change: func(r *request.Request) {
 				r.PlanRun = planned.runID
 				r.Stacks[0].TemplateKey = w.request(planned.runID).Stacks[0].TemplateKey
 			}})
@@ -255,6 +256,6 @@ func TestARefusedRecreationBlamesNoProperty(t *testing.T) {
 	template := one("B", bucket(object{}))
 	w.deploy(template)
 
-	h := w.deploy(template, unforced, func(o *run.Options) { o.Recreate = []string{"B"} })
+	h := w.deploy(template, unforced, func(o *request.Options) { o.Recreate = []string{"B"} })
 	w.failed(h, says("the command asks to recreate it"), silent("physicalId"))
 }

@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -46,7 +47,7 @@ func (r *requestTimes) add(request string) {
 
 // Check records the check of a role like a request.
 func (r *requestTimes) Check(ctx context.Context, _ string) (*diag.Diagnostic, error) {
-	r.add("role of " + run.ActingOf(ctx).RunID)
+	r.add("role of " + acting.Of(ctx).RunID)
 	return nil, nil
 }
 
@@ -73,7 +74,7 @@ func TestTheStepsOfAnUnchangedDeployReadDuringEarlierWrites(t *testing.T) {
 		w, g := admitting(t)
 		w.deploy(one("A", topic(object{})))
 		withoutRole := g.request
-		g.request = func(runID string) (run.Request, error) {
+		g.request = func(runID string) (request.Request, error) {
 			req, err := withoutRole(runID)
 			req.Stacks[0].Role = roleOf("App")
 			return req, err

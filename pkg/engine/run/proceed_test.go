@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func kindsOf(steps []run.Step) (kinds []run.StepKind) {
+func kindsOf(steps []step.Step) (kinds []step.Kind) {
 	for _, s := range steps {
 		kinds = append(kinds, s.Kind)
 	}
@@ -25,14 +26,14 @@ func TestTheOnlyStackOfADeploymentNeedsNoExecutionAndOnlyWavesNeedInvocations(t 
 	a.stacks[0].assets = []string{"code"}
 	m := w.submitApp(a)
 	root := w.succeeded(w.finish(m), did(counts{Created: 2}))
-	same(t, "the steps of the first deploy", []run.StepKind{run.StepWave, run.StepWave, run.StepEnded}, kindsOf(m.steps))
+	same(t, "the steps of the first deploy", []step.Kind{step.Wave, step.Wave, step.Ended}, kindsOf(m.steps))
 	equal(t, 1, len(w.machines), "there were %d executions")
 	equal(t, root.Execution, w.children(root.RunID)["App"].Execution, "the stack's execution is %s")
 	equal(t, 1, len(w.events(root.RunID, runlog.StackFinished)), "the stack's end is reported %d times")
 
 	m = w.submitApp(only(a.stacks[0].template))
 	w.succeeded(w.finish(m), did(counts{Unchanged: 2}))
-	same(t, "the steps without changes", []run.StepKind{run.StepEnded}, kindsOf(m.steps))
+	same(t, "the steps without changes", []step.Kind{step.Ended}, kindsOf(m.steps))
 }
 
 func TestSeveralStacksHaveExecutionsOfTheirOwn(t *testing.T) {
@@ -71,7 +72,7 @@ func TestAStepThatBeginsLateGetsAnInvocationOfItsOwn(t *testing.T) {
 	w.faults.onCall = func(int) { w.clk.Advance(3 * time.Second) }
 	m := w.submitApp(only(one("A", showing("x"))))
 	w.succeeded(w.finish(m), did(counts{Created: 1}))
-	want := []run.StepKind{run.StepNext, run.StepOpen, run.StepNext, run.StepWave, run.StepDone, run.StepEnded}
+	want := []step.Kind{step.Next, step.Open, step.Next, step.Wave, step.Done, step.Ended}
 	same(t, "the steps", want, kindsOf(m.steps))
 }
 
@@ -82,7 +83,7 @@ func TestAnInlineRunContinuesInSuccessorsAndThenEndsItsDeployment(t *testing.T) 
 	a.stacks[0].assets = []string{"one", "two", "three"}
 	m := w.submitApp(a)
 	w.succeeded(w.finish(m), did(counts{Created: 5}))
-	if !slices.Contains(kindsOf(m.steps), run.StepContinue) {
+	if !slices.Contains(kindsOf(m.steps), step.Continue) {
 		t.Errorf("there was no successor: %v", kindsOf(m.steps))
 	}
 }
@@ -220,7 +221,7 @@ func TestAnOldStateMachineCanNeitherAdmitNorCloseARun(t *testing.T) {
 
 	for _, in := range []run.PlannerInput{uploaded(w.newRunID(), runlog.CommandDeploy), m.next} {
 		in.Proceed = false
-		err := w.call(w.engine.HandlePlanner, in, &run.Step{})
+		err := w.call(w.engine.HandlePlanner, in, &step.Step{})
 		equal(t, run.ErrorBadRequest, failure(err), in.Action+" has failed with %q")
 	}
 

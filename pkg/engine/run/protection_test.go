@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // guarded deploys the stack, protected or not, or destroys it with an app at hand that says so.
-func guarded(w *world, command runlog.Command, protected bool, options run.Options) runlog.Header {
+func guarded(w *world, command runlog.Command, protected bool, options request.Options) runlog.Header {
 	w.Helper()
 	a := app{command: command, options: options, stacks: []appStack{{name: "App", protected: protected}}}
 	if command == runlog.CommandDeploy {
@@ -21,15 +21,15 @@ func guarded(w *world, command runlog.Command, protected bool, options run.Optio
 func TestOnlyADeployTurnsProtectionOff(t *testing.T) {
 	w := newWorld(t)
 	for _, on := range []bool{true, false, true} { // nothing else changes
-		w.succeeded(guarded(w, runlog.CommandDeploy, on, run.Options{}))
+		w.succeeded(guarded(w, runlog.CommandDeploy, on, request.Options{}))
 		equal(t, on, w.record("App").TerminationProtection, "its protection is recorded as %v")
 	}
 	for _, app := range []bool{true, false} {
-		w.failed(guarded(w, runlog.CommandDestroy, app, run.Options{}), says("protected"), lives(5))
+		w.failed(guarded(w, runlog.CommandDestroy, app, request.Options{}), says("protected"), lives(5))
 	}
-	w.succeeded(guarded(w, runlog.CommandDestroy, true, run.Options{RemoveProtection: true}), lives(0))
-	guarded(w, runlog.CommandDeploy, false, run.Options{})
-	w.succeeded(guarded(w, runlog.CommandDestroy, true, run.Options{}))
+	w.succeeded(guarded(w, runlog.CommandDestroy, true, request.Options{RemoveProtection: true}), lives(0))
+	guarded(w, runlog.CommandDeploy, false, request.Options{})
+	w.succeeded(guarded(w, runlog.CommandDestroy, true, request.Options{}))
 }
 
 // TestWhereTerminationProtectionIsReadFrom: a record from before it was kept leaves it to the app, and what an old cdkd has dropped from the
@@ -51,7 +51,7 @@ func TestWhereTerminationProtectionIsReadFrom(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := newWorld(t)
 			w.engine.StateFormat = c.version
-			guarded(w, runlog.CommandDeploy, c.deployed, run.Options{})
+			guarded(w, runlog.CommandDeploy, c.deployed, request.Options{})
 			if c.forgotten {
 				key := w.states.SidecarKey("App", region)
 				w.putRaw(key, strings.Replace(w.objects.Bodies("")[key], `"terminationProtection": false`, `"other": 1`, 1))
@@ -62,7 +62,7 @@ func TestWhereTerminationProtectionIsReadFrom(t *testing.T) {
 				rec.Outputs = map[string]any{"Theirs": "1"}
 				w.rewrite(rec)
 			}
-			h := guarded(w, runlog.CommandDestroy, c.app, run.Options{})
+			h := guarded(w, runlog.CommandDestroy, c.app, request.Options{})
 			if c.refused {
 				w.failed(h, says("protected"))
 			} else {

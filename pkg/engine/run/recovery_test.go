@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -30,8 +31,8 @@ func TestRecoveryRejectsLateWrites(t *testing.T) {
 	if _, err := m.provision(w.engine, "Changed"); failure(err) != run.ErrorFenced {
 		t.Errorf("a late provisioner: %v", err)
 	}
-	if step := must(m.ask(w.engine, 2))(t); step.Kind != run.StepRefused {
-		t.Errorf("a late planner is told %+v", step)
+	if current := must(m.ask(w.engine, 2))(t); current.Kind != step.Refused {
+		t.Errorf("a late planner is told %+v", current)
 	}
 	h := w.failed(w.header(m.runID), because("", ""), calls())
 	equal(t, 2, h.Epoch, "the epoch is %d")
@@ -172,9 +173,9 @@ func TestARunThatNeverBeganIsRecovered(t *testing.T) {
 	m := w.submitDeploy(before())
 	m.stop()
 	w.settle(w.engine, m.runID)
-	var step run.Step
-	if err := w.call(w.engine.HandlePlanner, run.PlannerInput{Action: run.ActionOpen, RunID: m.runID, Proceed: true}, &step); err != nil || step.Kind != run.StepRefused {
-		t.Errorf("a late Open answers %+v, %v", step, err)
+	var current step.Step
+	if err := w.call(w.engine.HandlePlanner, run.PlannerInput{Action: run.ActionOpen, RunID: m.runID, Proceed: true}, &current); err != nil || current.Kind != step.Refused {
+		t.Errorf("a late Open answers %+v, %v", current, err)
 	}
 	w.sound(m.runID)
 }
@@ -204,7 +205,7 @@ func TestARunWaitsForItsPredecessorToBeRecovered(t *testing.T) {
 	w.engine = w.process("process-2")
 	second := w.submitDeploy(before())
 	w.succeeded(w.finish(second))
-	if !slices.Contains(kinds(second), run.StepWait) {
+	if !slices.Contains(kinds(second), step.Wait) {
 		t.Error("it has not waited")
 	}
 	w.sound(m.runID)

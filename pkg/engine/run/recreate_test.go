@@ -3,12 +3,12 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
-func recreate(via provider.Route, ids ...string) func(*run.Options) {
-	return func(o *run.Options) {
+func recreate(via provider.Route, ids ...string) func(*request.Options) {
+	return func(o *request.Options) {
 		o.RecreateVia = map[string]provider.Route{}
 		for _, id := range ids {
 			o.RecreateVia[id] = via
@@ -37,7 +37,7 @@ func TestAnImpossibleRecreationIsRefused(t *testing.T) {
 	template := resources(object{
 		"A": topic(object{}), "New": topic(object{}), "C": object{"Type": "Custom::Thing", "Properties": object{"ServiceToken": "arn:aws:lambda:eu-west-1:1:function:f"}},
 	})
-	for why, options := range map[string]func(*run.Options){
+	for why, options := range map[string]func(*request.Options){
 		"already":     recreate(provider.RouteSDK, "A"),
 		"its handler": recreate(provider.RouteCloudControl, "C"),
 	} {
@@ -53,6 +53,6 @@ func TestAResourceThatNoStackHasIsNotRecreated(t *testing.T) {
 	a := chain()
 	w.succeeded(w.finish(w.submitApp(a)))
 	w.cloud.forget()
-	a.options = run.Options{RecreateVia: map[string]provider.Route{"A": provider.RouteCloudControl, "Nobody": provider.RouteCloudControl}}
+	a.options = request.Options{RecreateVia: map[string]provider.Route{"A": provider.RouteCloudControl, "Nobody": provider.RouteCloudControl}}
 	w.failed(w.finish(w.submitApp(a)), because("Nobody", ""), calls())
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -31,7 +31,7 @@ func regionWorld(t *testing.T) (*world, *regionalRegistry) {
 	return w, r
 }
 
-var queuesByCloudControl = run.Options{CloudControl: []string{"AWS::SQS::Queue"}}
+var queuesByCloudControl = request.Options{CloudControl: []string{"AWS::SQS::Queue"}}
 
 func TestATypeThatTheRegionLacksIsRefusedBeforeAnyChange(t *testing.T) {
 	w, registry := regionWorld(t)

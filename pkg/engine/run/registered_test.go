@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -60,7 +60,7 @@ func TestARegisteredTypeIsDeployedByItsSchema(t *testing.T) {
 	w.cloud.script("create N", script{fails: fails(provider.KindInvalid)})
 	w.failed(w.deploy(at("c", 2), noRollback))
 	w.cloud.forget()
-	back := order{command: runlog.CommandRollback, options: run.Options{RevertFailed: true}}
+	back := order{command: runlog.CommandRollback, options: request.Options{RevertFailed: true}}
 	r.refusal = errors.New("not allowed")
 	w.failed(w.finish(w.submit(back)), calls(), says("not allowed"))
 	r.refusal = nil

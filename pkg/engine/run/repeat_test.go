@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -152,7 +153,7 @@ func TestNextContinuesAfterARepeatedRequestForTheLastDecision(t *testing.T) {
 	w, m := stages()[1].world(t)
 	m.until(func() bool { return m.atNext() && m.next.Decision > 2 })
 	last, err := m.ask(w.engine, m.next.Decision-1)
-	if err != nil || last.Kind != run.StepWave {
+	if err != nil || last.Kind != step.Wave {
 		t.Fatalf("got the step %+v, %v, want a wave", last, err)
 	}
 	w.finish(m)
@@ -169,7 +170,7 @@ func TestDuplicatesOfEveryPlannerCall(t *testing.T) {
 					var wg sync.WaitGroup
 					for i := range 4 {
 						wg.Go(func() {
-							err := w.call(w.process(fmt.Sprint("twin-", i)).HandlePlanner, m.next, &run.Step{})
+							err := w.call(w.process(fmt.Sprint("twin-", i)).HandlePlanner, m.next, &step.Step{})
 							if err != nil && failure(err) != run.ErrorUnavailable {
 								t.Errorf("%s %d: %v", m.next.Action, m.next.Decision, err)
 							}
@@ -186,7 +187,7 @@ func TestDuplicatesOfEveryPlannerCall(t *testing.T) {
 
 func TestDuplicatesOfEveryProvisionerCall(t *testing.T) {
 	w, m := stages()[1].world(t)
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		var wg sync.WaitGroup
 		for i := range 4 {
 			wg.Go(func() {
@@ -274,7 +275,7 @@ func TestTheFirstOfTwoDecisionsWins(t *testing.T) {
 	op := w.op(m.runID, "A")
 	op.NotBefore = w.clk.Now().Add(10 * time.Second)
 	must(w.log.PutOp(t.Context(), m.runID, runlog.StatusOpen, op))(t)
-	var twin run.Step
+	var twin step.Step
 	var err error
 	w.faults.meanwhile(fmt.Sprintf("put slipway/runs/%s/decisions/%05d", m.runID, n), func() {
 		w.clk.Advance(time.Minute)
@@ -284,7 +285,7 @@ func TestTheFirstOfTwoDecisionsWins(t *testing.T) {
 	if err != nil || mineErr != nil {
 		t.Fatalf("the two decisions returned the errors %v and %v, want none", err, mineErr)
 	}
-	if twin.Kind != run.StepWave || cmp.Diff(twin, mine) != "" {
+	if twin.Kind != step.Wave || cmp.Diff(twin, mine) != "" {
 		t.Errorf("the twin has decided %+v, this process %+v", twin, mine)
 	}
 	w.finish(m)
@@ -331,7 +332,7 @@ func TestTheStartOfAnOperationIsReportedOnce(t *testing.T) {
 		w := newWorld(t)
 		m := w.submitDeploy(one("A", topic(object{})))
 		m.until(m.atItem("A"))
-		m.onItem = func(run.Item) bool { // the function dies, and is not invoked again in this wave
+		m.onItem = func(step.Item) bool { // the function dies, and is not invoked again in this wave
 			w.faults.killAt(at, false)
 			_, _ = m.provision(w.engine, "A")
 			w.faults.revive()

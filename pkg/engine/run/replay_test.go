@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // rollback runs a rollback of the stack "App" to its end.
-func (w *world) rollback(options ...func(*run.Options)) runlog.Header {
+func (w *world) rollback(options ...func(*request.Options)) runlog.Header {
 	w.Helper()
 	o := order{command: runlog.CommandRollback}
 	for _, fn := range options {
@@ -22,11 +22,11 @@ func (w *world) rollback(options ...func(*run.Options)) runlog.Header {
 	return w.finish(w.submit(o))
 }
 
-func revertFailed(o *run.Options) { o.RevertFailed = true }
-func force(o *run.Options)        { o.Force = true }
+func revertFailed(o *request.Options) { o.RevertFailed = true }
+func force(o *request.Options)        { o.Force = true }
 
-func orphan(ids ...string) func(*run.Options) {
-	return func(o *run.Options) { o.Orphans = ids }
+func orphan(ids ...string) func(*request.Options) {
+	return func(o *request.Options) { o.Orphans = ids }
 }
 
 // mixed is a template, and one that changes everything about it before it fails.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -19,7 +19,7 @@ func withTopic(more object) object {
 	return resources(all)
 }
 
-func recreateTopic(o *run.Options) {
+func recreateTopic(o *request.Options) {
 	o.Recreate = []string{"T"}
 	o.Replace = true
 }
@@ -89,7 +89,7 @@ func TestAResourceInItsOwnStackIsWrittenAgainByItsProvider(t *testing.T) {
 	w := newWorld(t)
 	f := withCloudFormation(w)
 	w.cloud.script("create T", script{id: "news"})
-	w.succeeded(w.deploy(template, func(o *run.Options) { o.CloudFormation = []string{"AWS::SQS::Queue"} }))
+	w.succeeded(w.deploy(template, func(o *request.Options) { o.CloudFormation = []string{"AWS::SQS::Queue"} }))
 	was := w.record("App").Resources["Reader"]
 	w.cloud.forget()
 	w.succeeded(w.deploy(template, recreateTopic), calls("delete T", "create T", "update Reader"))

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -166,7 +166,7 @@ func TestNoWaitAppliesToACertificateOnlyIfNothingDependsOnIt(t *testing.T) {
 	_, control := layered(w)
 	certificate := object{"Type": "AWS::CertificateManager::Certificate", "Properties": object{"DomainName": "www.example.com"}}
 	w.succeeded(w.deploy(resources(object{"Alone": certificate, "Used": certificate, "User": topic(object{"DisplayName": ref("Used")})}),
-		func(o *run.Options) { o.Wait = provider.WaitNone }))
+		func(o *request.Options) { o.Wait = provider.WaitNone }))
 	modes := map[string]provider.WaitMode{}
 	for _, req := range control.asked {
 		modes[req.LogicalID] = req.Wait

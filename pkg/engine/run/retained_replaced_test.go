@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -27,7 +27,7 @@ func storeAt(version string) object {
 func (w *world) storeOf(stack string) string { return w.record(stack).Resources["Store"].PhysicalID }
 
 // cancelledReplacement returns a world in which a deploy has replaced the store and was then cancelled, and the ID of the original store.
-func cancelledReplacement(t *testing.T, options ...func(*run.Options)) (*world, *crashing, string) {
+func cancelledReplacement(t *testing.T, options ...func(*request.Options)) (*world, *crashing, string) {
 	w, c := newCrashingWorld(t)
 	w.strays = true
 	w.succeeded(w.deploy(storeAt("good"), options...))
@@ -70,13 +70,13 @@ func TestAfterACancelledReplacementOfARetainedStore(t *testing.T) {
 	})
 
 	t.Run("the destroy of a preview deletes both", func(t *testing.T) {
-		w, _, _ := cancelledReplacement(t, func(o *run.Options) { o.Group = stackgroup.Spec{Name: "pr", Preview: true, Seconds: 3600} })
+		w, _, _ := cancelledReplacement(t, func(o *request.Options) { o.Group = stackgroup.Spec{Name: "pr", Preview: true, Seconds: 3600} })
 		w.succeeded(w.destroy(), lives(0))
 	})
 }
 
 func TestAFailedDeployKeepsTrackOfTheStoreThatItHasReplaced(t *testing.T) {
-	for name, options := range map[string]func(*run.Options){"with a rollback": func(*run.Options) {}, "without a rollback": noRollback} {
+	for name, options := range map[string]func(*request.Options){"with a rollback": func(*request.Options) {}, "without a rollback": noRollback} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			w.strays = true
@@ -117,7 +117,7 @@ func TestANestedStackReleasesItsStoreInTheCleanupOfItsParent(t *testing.T) {
 
 	t.Run("the parent is cancelled", func(t *testing.T) {
 		w, original := deployed(t)
-		m := w.submit(order{template: app(w, "two").template, change: func(req *run.Request) { req.Stacks[0].Nested = app(w, "two").nested }})
+		m := w.submit(order{template: app(w, "two").template, change: func(req *request.Request) { req.Stacks[0].Nested = app(w, "two").nested }})
 		w.cloud.script("update Service", script{before: func() { w.cancel(m.runID) }})
 		w.cut(w.finish(m))
 

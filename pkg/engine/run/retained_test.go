@@ -3,7 +3,7 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
@@ -20,7 +20,7 @@ func retainedBucket(t *testing.T, revert bool) (*world, order) {
 	spec := &restore.Spec{Revert: revert, Stacks: map[string]restore.Stack{}}
 	spec.Retain("App", "Logs", w.record("App").Resources["Logs"])
 	w.succeeded(w.deploy(resources(object{"A": topic(object{})})))
-	return w, order{template: withBucket, change: func(req *run.Request) { req.Stacks[0].Restore = spec }}
+	return w, order{template: withBucket, change: func(req *request.Request) { req.Stacks[0].Restore = spec }}
 }
 
 func importsLocked(w *world) bool {
@@ -29,7 +29,7 @@ func importsLocked(w *world) bool {
 }
 
 func TestARolloutAndAnImportCantBothTakeARetainedResource(t *testing.T) {
-	importing := order{stack: "Other", template: resources(object{"Logs": namedBucket("Retain")}), options: run.Options{ImportExisting: true}}
+	importing := order{stack: "Other", template: resources(object{"Logs": namedBucket("Retain")}), options: request.Options{ImportExisting: true}}
 	for name, revert := range map[string]bool{"a revert": true, "a rollout after a revert": false} {
 		t.Run(name+" plans first", func(t *testing.T) {
 			w, reusing := retainedBucket(t, revert)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -129,9 +129,9 @@ func TestSlowWorkIsFollowedAcrossWaves(t *testing.T) {
 	if h.Waves < 8 || h.Waves > 12 {
 		t.Errorf("42 minutes took %d waves of five minutes", h.Waves)
 	}
-	for _, step := range m.steps {
-		if step.Kind == run.StepWave && step.Slice != 300 {
-			t.Errorf("nothing but this can be done, and a wave lasts %d seconds", step.Slice)
+	for _, current := range m.steps {
+		if current.Kind == step.Wave && current.Slice != 300 {
+			t.Errorf("nothing but this can be done, and a wave lasts %d seconds", current.Slice)
 		}
 	}
 }
@@ -186,11 +186,11 @@ func TestALongRunContinuesInSuccessors(t *testing.T) {
 	m.twice = true
 	w.succeeded(w.finish(m), did(counts{Created: 15}))
 	continued := map[string]bool{}
-	for _, step := range m.steps {
-		if step.Kind == run.StepContinue {
-			continued[step.Successor] = true
-			if len(step.Successor) > 80 || step.Decision == 0 {
-				t.Errorf("it goes on in %q at decision %d", step.Successor, step.Decision)
+	for _, current := range m.steps {
+		if current.Kind == step.Continue {
+			continued[current.Successor] = true
+			if len(current.Successor) > 80 || current.Decision == 0 {
+				t.Errorf("it goes on in %q at decision %d", current.Successor, current.Decision)
 			}
 		}
 	}
@@ -220,7 +220,7 @@ func TestAnOperationWhoseFunctionNeverRunsIsGivenUp(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(resources(object{"A": topic(object{}), "B": topic(object{})}))
 	sent := 0
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		if it.Op == "B" {
 			sent++
 		}
@@ -235,7 +235,7 @@ func TestAnOperationWhoseFunctionDiesEveryTimeIsGivenUp(t *testing.T) {
 	m := w.submitDeploy(resources(object{"A": topic(object{}), "B": topic(object{})}))
 	died := 0
 	w.strays = true // nobody has heard what B is called
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		if it.Op == "B" { // it records its intent, and its process dies before the result
 			died++
 			m.diesIn("B", runlog.OpSucceeded)
@@ -252,7 +252,7 @@ func TestAFunctionThatDiesOnceIsFollowedByAnother(t *testing.T) {
 	w.cloud.script("create B", script{takes: time.Minute})
 	m := w.submitDeploy(resources(object{"B": topic(object{})}))
 	died := false
-	m.onItem = func(it run.Item) bool {
+	m.onItem = func(it step.Item) bool {
 		if died {
 			return false
 		}

@@ -3,7 +3,7 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -123,7 +123,7 @@ func TestThePlanNamesRollbackIfASecretPreventsAReuse(t *testing.T) {
 	w.succeeded(w.deployWith(version("one"), password("first")))
 	failing := version("two")
 	failing["Resources"].(object)["Bad"] = failingAfter("A")
-	w.failed(w.deployWith(failing, password("first"), func(r *run.Request) { r.Options.NoRollback = true }))
+	w.failed(w.deployWith(failing, password("first"), func(r *request.Request) { r.Options.NoRollback = true }))
 
 	w.holds(w.deployWith(version("one"), password("first")), warns("A", "does not switch back"), advises("`slipway rollback "))
 }

@@ -9,7 +9,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -20,13 +21,13 @@ import (
 type watched struct {
 	*world
 	mu    sync.Mutex
-	acted map[string]map[run.Acting]bool // by what was called
+	acted map[string]map[acting.Acting]bool // by what was called
 	// refused are the accounts whose role can't be assumed.
 	refused map[string]bool
 }
 
 func watch(w *world) *watched {
-	x := &watched{world: w, acted: map[string]map[run.Acting]bool{}, refused: map[string]bool{}}
+	x := &watched{world: w, acted: map[string]map[acting.Acting]bool{}, refused: map[string]bool{}}
 	x.engine.Assets, x.engine.Facts, x.engine.Roles = x, x, x
 	w.cloud.around = func(ctx context.Context, verb string, req provider.Request, do try) (provider.Progress, error) {
 		x.note(ctx, verb+" "+req.LogicalID)
@@ -43,9 +44,9 @@ func (w *watched) note(ctx context.Context, what string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.acted[what] == nil {
-		w.acted[what] = map[run.Acting]bool{}
+		w.acted[what] = map[acting.Acting]bool{}
 	}
-	w.acted[what][run.ActingOf(ctx)] = true
+	w.acted[what][acting.Of(ctx)] = true
 }
 
 func (w *watched) Publish(ctx context.Context, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
@@ -66,8 +67,8 @@ func (w *watched) Check(ctx context.Context, account string) (*diag.Diagnostic, 
 	return nil, nil
 }
 
-func roleOf(stack string) *run.Role {
-	return &run.Role{ARN: "arn:aws:iam::" + account + ":role/slipway-execution-" + stack, ExternalID: "of-" + stack}
+func roleOf(stack string) *acting.Role {
+	return &acting.Role{ARN: "arn:aws:iam::" + account + ":role/slipway-execution-" + stack, ExternalID: "of-" + stack}
 }
 
 // only fails unless a call was made, and on behalf of nobody but the stack, in runs of these ids.
@@ -88,10 +89,10 @@ func TestEachStackIsWorkedOnUnderItsOwnRole(t *testing.T) {
 	zones := func(id string) object {
 		return resources(object{id: queue(object{"KmsMasterKeyId": object{"Fn::Select": []any{0, object{"Fn::GetAZs": ""}}}})})
 	}
-	req := run.Request{
-		Version: run.RequestVersion, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-		Assets: []run.AssetRequest{{ID: "code", Asset: assembly.Asset{ID: "code"}}},
-		Stacks: []run.StackRequest{
+	req := request.Request{
+		Version: request.Version, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
+		Assets: []request.Asset{{ID: "code", Asset: assembly.Asset{ID: "code"}}},
+		Stacks: []request.Stack{
 			{StackRef: stackRef("Web"), TemplateKey: w.store(zones("W")), Role: roleOf("Web")},
 			{StackRef: stackRef("Api"), TemplateKey: w.store(zones("A")), Assets: []string{"code"}, Role: roleOf("Api")},
 		},
@@ -121,7 +122,7 @@ func TestEachStackIsWorkedOnUnderItsOwnRole(t *testing.T) {
 	}
 }
 
-func withRole(req *run.Request) { req.Stacks[0].Role = roleOf("App") }
+func withRole(req *request.Request) { req.Stacks[0].Role = roleOf("App") }
 
 func TestRecoveryUsesTheRoleOfTheDeadRun(t *testing.T) {
 	w := watch(newWorld(t))
@@ -137,7 +138,7 @@ func TestRecoveryUsesTheRoleOfTheDeadRun(t *testing.T) {
 	}}
 	w.cloud.live["theirs"] = thing{Type: "AWS::SNS::Topic", LogicalID: "Changed"}
 	must(w.states.Save(t.Context(), theirs, ""))(t)
-	w.acted = map[string]map[run.Acting]bool{}
+	w.acted = map[string]map[acting.Acting]bool{}
 	janitor := w.process("janitor")
 	w.settle(janitor, m.runID)
 	w.only("create Changed", "App", m.runID)

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -165,5 +165,5 @@ func TestTheErrorForALostAttributeNamesTheWayOut(t *testing.T) {
 	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["C"].Attributes = object{} }) // as a rollback of release 0.7.0 leaves it
 	w.failed(w.deploy(lookedUp("1")), says("response of its handler lacked"), advises("--recreate C --force-stateful-recreation", "a Delete"))
 	w.cloud.forget()
-	w.succeeded(w.deploy(lookedUp("1"), func(o *run.Options) { o.Recreate = []string{"C"} }), calls("delete C", "create C"))
+	w.succeeded(w.deploy(lookedUp("1"), func(o *request.Options) { o.Recreate = []string{"C"} }), calls("delete C", "create C"))
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -54,7 +55,7 @@ func TestARunWhoseTicketWasTakenKeepsItsPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	second.step()
-	if last := second.steps[len(second.steps)-1]; last.Kind != run.StepEnded {
+	if last := second.steps[len(second.steps)-1]; last.Kind != step.Ended {
 		t.Errorf("the second run answers %+v", last)
 	}
 	w.succeeded(w.finish(third))

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -17,7 +17,7 @@ func TestAProviderGetsTheOperationItsRepetitionAndTheWaitMode(t *testing.T) {
 	}
 	w.cloud.script("create A", script{fails: failsUntil(2, provider.KindThrottled)})
 	template := object{"Resources": object{"A": object{"Type": "AWS::SQS::Queue"}}}
-	w.succeeded(w.deploy(template, func(o *run.Options) { o.Wait = provider.WaitFull }), calls("create A", "create A"))
+	w.succeeded(w.deploy(template, func(o *request.Options) { o.Wait = provider.WaitFull }), calls("create A", "create A"))
 	first, second := created[0], created[1]
 	if first.Operation == "" || first.Operation != second.Operation || first.Token == second.Token {
 		t.Errorf("the operations are %q and %q, the tokens %q and %q", first.Operation, second.Operation, first.Token, second.Token)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -62,7 +62,7 @@ func TestARollbackReturnsToTheSealedAttributesOfTheOldResource(t *testing.T) {
 		w := generatorWorld(t)
 		w.succeeded(w.deploy(generated("1", nil)))
 		w.cloud.script("update C", script{id: "C-new"})
-		w.failed(w.deploy(generated("2", object{"Bad": failingAfter("A")}), func(o *run.Options) { o.NoRollback = later }))
+		w.failed(w.deploy(generated("2", object{"Bad": failingAfter("A")}), func(o *request.Options) { o.NoRollback = later }))
 		want := calls("create B")
 		if later {
 			w.succeeded(w.rollback())

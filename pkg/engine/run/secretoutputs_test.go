@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -133,10 +133,10 @@ func (w *world) making(version string) object {
 }
 
 // nesting is a nested stack whose address, as the CDK's, follows from its template.
-func (w *world) nesting(template, parameters object, inner map[string]run.NestedTemplate) (object, map[string]run.NestedTemplate) {
+func (w *world) nesting(template, parameters object, inner map[string]request.Nested) (object, map[string]request.Nested) {
 	r, key := nestedIn(parameters), w.store(template)
 	r["Properties"].(object)["TemplateURL"] = "https://s3.amazonaws.com/" + key
-	return r, map[string]run.NestedTemplate{"Kid": {TemplateKey: key, Nested: inner}}
+	return r, map[string]request.Nested{"Kid": {TemplateKey: key, Nested: inner}}
 }
 
 func TestTheSecretResponseOfAHandlerReachesOtherStacks(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -47,7 +47,7 @@ func waitModes(w *world) map[string]provider.WaitMode {
 	return modes
 }
 
-func noWait(o *run.Options) { o.Wait = provider.WaitNone }
+func noWait(o *request.Options) { o.Wait = provider.WaitNone }
 
 func TestADeployWaitsForWhatStillUsesAResourceThatItDeletes(t *testing.T) {
 	for user, pair := range map[string][2]object{
@@ -145,7 +145,7 @@ func TestAResourceThatCanFailLateIsAwaited(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		template object
-		option   func(*run.Options)
+		option   func(*request.Options)
 		want     provider.WaitMode
 	}{
 		"a circuit breaker":          {breaker(true), noRollback, provider.WaitFull},

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -71,7 +71,7 @@ func TestASecretInTheMetadataOfCfnInitIsRefused(t *testing.T) {
 	template := configured("one", " --role r")
 	template["Parameters"] = object{"Key": object{"Type": "String", "NoEcho": true}}
 	template["Resources"].(object)["G"].(object)["Metadata"] = object{"AWS::CloudFormation::Init": object{"content": ref("Key")}}
-	m := w.submit(order{template: template, change: func(r *run.Request) { r.Stacks[0].Parameters = map[string]string{"Key": "hunter2-hunter2"} }})
+	m := w.submit(order{template: template, change: func(r *request.Request) { r.Stacks[0].Parameters = map[string]string{"Key": "hunter2-hunter2"} }})
 	w.failed(w.finish(m), warns("G", "contains a secret"), silent("hunter2"), lives(0))
 }
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -14,7 +14,7 @@ func database(user string, policies object) object {
 	return with(object{"Type": "AWS::RDS::DBInstance", "Properties": object{"MasterUsername": user}}, policies)
 }
 
-func skipSnapshot(o *run.Options) { o.SkipFinalSnapshot = true }
+func skipSnapshot(o *request.Options) { o.SkipFinalSnapshot = true }
 
 // snapshotsOf lists the snapshots that deletions were asked for, "" for none.
 func snapshotsOf(w *world) []string {
@@ -28,33 +28,33 @@ func snapshotsOf(w *world) []string {
 func TestAFinalSnapshotIsTakenWhereAPolicyAsksForOne(t *testing.T) {
 	deletion, replacement := object{"DeletionPolicy": "Snapshot"}, object{"UpdateReplacePolicy": "Snapshot"}
 	other := one("Other", topic(object{}))
-	keep := func(o *run.Options) { o.ForceStatefulRecreation = true }
-	courses := map[string]func(w *world, policies object, option func(*run.Options)) runlog.Header{
-		"removal": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+	keep := func(o *request.Options) { o.ForceStatefulRecreation = true }
+	courses := map[string]func(w *world, policies object, option func(*request.Options)) runlog.Header{
+		"removal": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			w.deploy(one("V", database("a", policies)))
 			return w.deploy(other, option)
 		},
-		"replacement": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+		"replacement": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			w.deploy(one("V", database("a", policies)))
 			return w.deploy(one("V", database("b", policies)), option)
 		},
-		"rollback of a creation": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+		"rollback of a creation": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			return w.deploy(resources(object{"V": database("a", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), option)
 		},
-		"rollback of a replacement": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+		"rollback of a replacement": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			w.deploy(one("V", database("a", policies)))
 			return w.deploy(resources(object{"V": database("b", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), option)
 		},
-		"replay of a replacement": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+		"replay of a replacement": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			w.deploy(one("V", database("a", policies)))
 			w.deploy(resources(object{"V": database("b", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), noRollback, keep)
 			return w.rollback(option)
 		},
-		"replay of a creation": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+		"replay of a creation": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			w.deploy(resources(object{"V": database("a", policies), "Bad": with(topic(object{}), object{"DependsOn": "V"})}), noRollback)
 			return w.rollback(option)
 		},
-		"destroy": func(w *world, policies object, option func(*run.Options)) runlog.Header {
+		"destroy": func(w *world, policies object, option func(*request.Options)) runlog.Header {
 			w.deploy(one("V", database("a", policies)))
 			o := order{command: runlog.CommandDestroy}
 			option(&o.options)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -140,7 +140,7 @@ func TestADeployWaitsOnlyIfSomethingInItsStackCanTell(t *testing.T) {
 			w.succeeded(w.deploy(c.before))
 			waits.take()
 		}
-		w.succeeded(w.deploy(c.after, func(o *run.Options) { o.Wait = c.mode }))
+		w.succeeded(w.deploy(c.after, func(o *request.Options) { o.Wait = c.mode }))
 		same(w, "the full waits", c.want, waits.take())
 	}
 }
@@ -253,7 +253,7 @@ func TestADeployWaitsOnlyIfSomethingInAnotherStackCanTell(t *testing.T) {
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(c.app(w, "1")...))
 		waits.take()
-		w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: c.app(w, "2"), options: run.Options{Wait: c.mode}})))
+		w.succeeded(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: c.app(w, "2"), options: request.Options{Wait: c.mode}})))
 		same(w, "the full waits", c.want, waits.take())
 	}
 }
@@ -312,7 +312,7 @@ func TestTheResultNamesTheResourcesThatAreNotStable(t *testing.T) {
 	w.succeeded(w.deploy(running("1", nil)), unstable("App/Service"))
 	w.succeeded(w.deploy(running("1", nil)), unstable())
 	w.failed(w.deploy(running("2", failing)), unstable("App/Service"))
-	full := func(o *run.Options) { o.Wait = provider.WaitFull }
+	full := func(o *request.Options) { o.Wait = provider.WaitFull }
 	w.failed(w.deploy(running("2", failing), full), unstable())
 	w.succeeded(w.deploy(running("2", nil), full), unstable())
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
@@ -214,7 +214,7 @@ func TestTheSameDeployTakesOverTheWait(t *testing.T) {
 func TestNoWaitSkipsAnUnfinishedUpdateAndPostponesTheDeletes(t *testing.T) {
 	w, c, _ := cancelledWeb(t)
 
-	h := w.succeeded(w.deploy(webAt("bad"), func(o *run.Options) { o.Wait = provider.WaitNone }), marked("Service"), lives(4))
+	h := w.succeeded(w.deploy(webAt("bad"), func(o *request.Options) { o.Wait = provider.WaitNone }), marked("Service"), lives(4))
 
 	same(w, "the writes", []string{"after bad"}, c.writes)
 	equal(t, 1, len(h.Unstable), "%d resources count as unstable")
@@ -225,7 +225,7 @@ func TestNoWaitSkipsAnUnfinishedUpdateAndPostponesTheDeletes(t *testing.T) {
 
 func TestTheDeployThatRepeatsACutOffUpdateMakesThePostponedDeletes(t *testing.T) {
 	w, c, _ := cancelledWeb(t)
-	w.succeeded(w.deploy(webAt("bad"), func(o *run.Options) { o.Wait = provider.WaitNone }), lives(4))
+	w.succeeded(w.deploy(webAt("bad"), func(o *request.Options) { o.Wait = provider.WaitNone }), lives(4))
 	w.failed(w.forceOut("update Service", webAt("next")), marked("Service"))
 	c.repaired = true
 

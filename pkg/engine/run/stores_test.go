@@ -9,8 +9,9 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -64,13 +65,13 @@ func (s *stores) put(key string, v any) {
 func (s *stores) store(template object) string {
 	s.Helper()
 	body := encoded(template)
-	key := run.TemplateKey(fmt.Sprintf("%x", sha256.Sum256(body)))
+	key := layout.Template.Key(fmt.Sprintf("%x", sha256.Sum256(body)))
 	s.putRaw(key, string(body))
 	return key
 }
 
 // request is what a run was asked to do.
-func (s *stores) request(runID string) (req run.Request) {
+func (s *stores) request(runID string) (req request.Request) {
 	s.Helper()
 	if err := json.Unmarshal([]byte(s.objects.Bodies("")["slipway/runs/"+runID+"/request.json"]), &req); err != nil {
 		s.Fatal(err)

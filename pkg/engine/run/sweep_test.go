@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -88,7 +89,7 @@ func TestARunThatWasNeverStartedIsLeftAWhile(t *testing.T) {
 	w.sweeps(m.runID)
 	w.failed(w.header(m.runID))
 
-	again := w.submit(order{template: before(), change: func(r *run.Request) { r.Holder = "caller" }})
+	again := w.submit(order{template: before(), change: func(r *request.Request) { r.Holder = "caller" }})
 	delete(w.machines, again.name)
 	w.deadHolders["caller"] = true
 	w.sweeps(again.runID)
@@ -189,7 +190,7 @@ func TestASweepEmptiesTheVaultsOfADayAgo(t *testing.T) {
 		for range 2 {
 			must(w.vault().Put(ctx, r.id, "v"))(t)
 		}
-		w.put("slipway/runs/"+r.id+"/request.json", run.Request{RunID: r.id})
+		w.put("slipway/runs/"+r.id+"/request.json", request.Request{RunID: r.id})
 	}
 	want := sorted([]string{closed, headerless, old})
 	same(t, "emptied", want, sorted(w.sweep().Emptied))

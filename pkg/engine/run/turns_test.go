@@ -3,7 +3,7 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -75,6 +75,6 @@ func TestOneStackAtATimeKeepsTheOrderOfTheApp(t *testing.T) {
 	}
 	a := deploying(stack("TestData"), stack("TestApi", "TestData"), stack("ProdData"), stack("ProdApi", "ProdData"))
 	a.stacks[0].assets = []string{"code"}
-	a.options = run.Options{Stacks: 1}
+	a.options = request.Options{Stacks: 1}
 	w.succeeded(w.finish(w.submitApp(a)), calls("create TestData", "create TestApi", "create ProdData", "create ProdApi"))
 }

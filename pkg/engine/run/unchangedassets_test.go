@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -16,7 +16,7 @@ type assetApp struct {
 	resources, inner object
 	// destinations are those of each asset.
 	destinations map[string][]assembly.Destination
-	options      run.Options
+	options      request.Options
 }
 
 func usingAsset(bucket, key string) object { return topic(object{"DisplayName": bucket + "/" + key}) }
@@ -40,17 +40,17 @@ func newAssetApp() *assetApp {
 func (w *world) deployAssets(a *assetApp) []string {
 	w.Helper()
 	names := slices.Sorted(maps.Keys(a.destinations))
-	s := run.StackRequest{StackRef: stackRef("App"), DisplayName: "App", Assets: names, AssetNames: names}
+	s := request.Stack{StackRef: stackRef("App"), DisplayName: "App", Assets: names, AssetNames: names}
 	all := maps.Clone(a.resources)
 	all["Kid"], s.Nested = w.nesting(resources(a.inner), nil, nil)
-	s.Nested["Kid"] = run.NestedTemplate{TemplateKey: s.Nested["Kid"].TemplateKey, AssetNames: []string{"inner"}}
+	s.Nested["Kid"] = request.Nested{TemplateKey: s.Nested["Kid"].TemplateKey, AssetNames: []string{"inner"}}
 	s.TemplateKey = w.store(resources(all))
-	req := run.Request{
-		Version: run.RequestVersion, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-		Options: a.options, Stacks: []run.StackRequest{s},
+	req := request.Request{
+		Version: request.Version, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
+		Options: a.options, Stacks: []request.Stack{s},
 	}
 	for _, name := range names {
-		req.Assets = append(req.Assets, run.AssetRequest{ID: name, Asset: assembly.Asset{ID: name, Destinations: a.destinations[name]}})
+		req.Assets = append(req.Assets, request.Asset{ID: name, Asset: assembly.Asset{ID: name, Destinations: a.destinations[name]}})
 	}
 	clear(w.published)
 	h := must(w.engine.Submit(w.Context(), req))(w)

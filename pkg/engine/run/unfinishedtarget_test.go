@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -36,7 +36,7 @@ func (w *world) serviceApp(version string, depth int, fails bool, neighbors ...s
 }
 
 func (w *world) deployWithoutWait(s appStack) runlog.Header {
-	return w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: run.Options{Wait: provider.WaitNone}}))
+	return w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{s}, options: request.Options{Wait: provider.WaitNone}}))
 }
 
 // skippedService returns a world in which a deploy with --no-wait has succeeded, and has left the service unfinished.

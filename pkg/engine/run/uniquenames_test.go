@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 )
 
 func nodeGroup(name, size string) object {
@@ -26,7 +26,7 @@ func TestAReplacementThatKeepsAUniqueNameNeedsReplace(t *testing.T) {
 		"Name of a data source":         {dataSourceOf("ABCDE12345", "a", "S3"), dataSourceOf("ABCDE12345", "a", "WEB"), dataSourceOf("ABCDE12345", "b", "S3")},
 	} {
 		w := newWorld(t, property)
-		options := run.Options{ForceStatefulRecreation: true}
+		options := request.Options{ForceStatefulRecreation: true}
 		w.succeeded(w.deployResources(object{"It": c.before}, options))
 
 		h := w.failed(w.deployResources(object{"It": c.after}, options), unbegun, warns("It", "Properties."+strings.Fields(property)[0]), advises("--replace"))
@@ -34,15 +34,15 @@ func TestAReplacementThatKeepsAUniqueNameNeedsReplace(t *testing.T) {
 			w.Errorf("the advice is %q", h.Diagnostics[0].Next)
 		}
 
-		w.succeeded(w.deployResources(object{"It": c.after}, run.Options{ForceStatefulRecreation: true, Replace: true}), calls("delete It", "create It"))
-		w.succeeded(w.deployResources(object{"It": c.before}, run.Options{ForceStatefulRecreation: true, Replace: true}))
+		w.succeeded(w.deployResources(object{"It": c.after}, request.Options{ForceStatefulRecreation: true, Replace: true}), calls("delete It", "create It"))
+		w.succeeded(w.deployResources(object{"It": c.before}, request.Options{ForceStatefulRecreation: true, Replace: true}))
 		w.succeeded(w.deployResources(object{"It": c.renamed}, options))
 	}
 }
 
 func TestADataSourceKeepsItsNameInANewKnowledgeBase(t *testing.T) {
 	w := newWorld(t)
-	options := run.Options{ForceStatefulRecreation: true}
+	options := request.Options{ForceStatefulRecreation: true}
 	bases := func(name, kind string) object {
 		return object{
 			"Base": knowledgeBase(name, kind), "Source": dataSourceOf(ref("Base"), "docs", "S3"),

@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -294,7 +294,7 @@ func TestARollbackRestoresASecretByItsVersion(t *testing.T) {
 			}
 			return do()
 		}
-		w.failed(w.deployWith(template(true), password(secondPassword), func(r *run.Request) { r.Options.NoRollback = !automatic }))
+		w.failed(w.deployWith(template(true), password(secondPassword), func(r *request.Request) { r.Options.NoRollback = !automatic }))
 		if !automatic {
 			w.succeeded(w.rollback())
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -36,7 +37,7 @@ func waiting(t *testing.T) (w *world, deployment, stack *machine, woken *[]strin
 	}
 	w.engine.Logger = slog.New(slog.NewTextHandler(complaints{t}, nil))
 	deployment = w.submitApp(a)
-	deployment.until(func() bool { return slices.Contains(kinds(deployment), run.StepWait) })
+	deployment.until(func() bool { return slices.Contains(kinds(deployment), step.Wait) })
 	return w, deployment, w.machines[w.children(deployment.runID)["App"].Execution], woken
 }
 
@@ -120,6 +121,6 @@ func TestAWaveIncludesAPollThatIsDueSoon(t *testing.T) {
 	m.until(m.atNext)
 	w.clk.Advance(4 * time.Second)
 	m.until(m.atItem("Next"))
-	equal(t, false, slices.Contains(kinds(m), run.StepWait), "it has waited outside of a wave: %v")
+	equal(t, false, slices.Contains(kinds(m), step.Wait), "it has waited outside of a wave: %v")
 	equal(t, 1, len(w.cloud.steps("poll")), "%d polls")
 }

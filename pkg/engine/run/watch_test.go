@@ -3,12 +3,12 @@ package run_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 func (w *world) submitWatched(template object, wait provider.WaitMode) *machine {
-	return w.submit(order{template: template, options: run.Options{Wait: wait}, change: func(r *run.Request) { r.Watch = true }})
+	return w.submit(order{template: template, options: request.Options{Wait: wait}, change: func(r *request.Request) { r.Watch = true }})
 }
 
 func TestAWatchDoesNotTakeOverTheWaitForAnUnfinishedResource(t *testing.T) {

@@ -8,7 +8,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -23,8 +25,8 @@ func row() object {
 	})
 }
 
-func kinds(m *machine) []run.StepKind {
-	var out []run.StepKind
+func kinds(m *machine) []step.Kind {
+	var out []step.Kind
 	for _, step := range m.steps {
 		out = append(out, step.Kind)
 	}
@@ -38,7 +40,7 @@ func TestARunContinuesInASuccessorWhenItsBudgetIsSpent(t *testing.T) {
 	w.engine.History = 64
 	m := w.submitDeploy(row())
 	h := w.finish(m)
-	want := []run.StepKind{run.StepWave, run.StepWave, run.StepContinue, run.StepWave, run.StepWave, run.StepEnded}
+	want := []step.Kind{step.Wave, step.Wave, step.Continue, step.Wave, step.Wave, step.Ended}
 	if d := cmp.Diff(want, kinds(m)); d != "" || h.Result != runlog.ResultSucceeded {
 		t.Errorf("steps (-want +got):\n%s\n%s", d, w.story(h.RunID))
 	}
@@ -49,7 +51,7 @@ func TestARunContinuesInASuccessorWhenItsBudgetIsSpent(t *testing.T) {
 func TestOperationsWhoseFunctionsNeverRunAreGivenUpTogether(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(resources(object{"A": topic(object{}), "B": topic(object{}), "C": topic(object{})}), noRollback)
-	m.onItem = func(it run.Item) bool { return it.Op != "C" }
+	m.onItem = func(it step.Item) bool { return it.Op != "C" }
 	h := w.finish(m)
 	waves := map[string]int{}
 	for _, ev := range w.events(h.RunID, runlog.OpFail) {
@@ -66,7 +68,7 @@ func TestOperationsWhoseFunctionsNeverRunAreGivenUpTogether(t *testing.T) {
 func TestAnAssetWhosePublisherNeverRunsIsReportedAsAnAsset(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitApp(chain())
-	m.onItem = func(it run.Item) bool { return it.Op == "asset.data" }
+	m.onItem = func(it step.Item) bool { return it.Op == "asset.data" }
 	h := w.finish(m)
 	told := w.events(h.RunID, runlog.AssetFailed)
 	if len(told) != 1 || told[0].LogicalID != "data" || h.Result != runlog.ResultFailed || len(w.events(h.RunID, runlog.OpFail)) != 0 {
@@ -152,7 +154,7 @@ func TestEachOutcomeOfAnAssetIsReportedByName(t *testing.T) {
 }
 
 func TestTheNumberOfConcurrentStacksIsLimited(t *testing.T) {
-	w, a := newWorld(t), app{command: runlog.CommandDeploy, options: run.Options{Stacks: 2}}
+	w, a := newWorld(t), app{command: runlog.CommandDeploy, options: request.Options{Stacks: 2}}
 	for _, name := range []string{"A", "B", "C", "D"} {
 		a.stacks = append(a.stacks, appStack{name: name, template: one(name, topic(object{}))})
 	}
@@ -179,7 +181,7 @@ func TestAWaitForAnotherProcessUsesRealTime(t *testing.T) {
 	outside := clocktest.NewFake(began)
 	w.engine.Outside, outside.AutoAdvance = outside, true
 	w.lock("App", `{"owner":"them"}`)
-	w.submitDeploy(row(), func(o *run.Options) { o.WaitForLock = 60 }).step()
+	w.submitDeploy(row(), func(o *request.Options) { o.WaitForLock = 60 }).step()
 	equal(t, time.Second/3, outside.Now().Sub(began), "for a lock: %s")
 
 	w.engine.Clock, began = clock.Scaled{}, outside.Now()

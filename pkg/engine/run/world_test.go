@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -160,8 +161,8 @@ type order struct {
 	stack    string
 	command  runlog.Command
 	template object
-	options  run.Options
-	change   func(*run.Request)
+	options  request.Options
+	change   func(*request.Request)
 }
 
 // submit requests a run of one stack and makes its execution.
@@ -169,9 +170,9 @@ func (w *world) submit(o order) *machine {
 	w.Helper()
 	o.stack, o.command = cmp.Or(o.stack, "App"), cmp.Or(o.command, runlog.CommandDeploy)
 	id := w.newRunID()
-	req := run.Request{
-		Version: run.RequestVersion, RunID: id, Command: o.command, Caller: caller, Region: region, Options: o.options, CreatedAt: w.clk.Now(),
-		Stacks: []run.StackRequest{{StackRef: stackRef(o.stack), DisplayName: o.stack}},
+	req := request.Request{
+		Version: request.Version, RunID: id, Command: o.command, Caller: caller, Region: region, Options: o.options, CreatedAt: w.clk.Now(),
+		Stacks: []request.Stack{{StackRef: stackRef(o.stack), DisplayName: o.stack}},
 	}
 	if o.template != nil {
 		req.Stacks[0].TemplateKey = w.store(o.template)
@@ -194,21 +195,21 @@ func stackRef(name string) runlog.StackRef {
 }
 
 // deploy runs a deploy of the stack "App" to its end.
-func (w *world) deploy(template object, options ...func(*run.Options)) runlog.Header {
+func (w *world) deploy(template object, options ...func(*request.Options)) runlog.Header {
 	w.Helper()
 	return w.finish(w.submitDeploy(template, options...))
 }
 
-func (w *world) submitDeploy(template object, options ...func(*run.Options)) *machine {
+func (w *world) submitDeploy(template object, options ...func(*request.Options)) *machine {
 	w.Helper()
-	o := order{template: template, options: run.Options{ForceStatefulRecreation: true}}
+	o := order{template: template, options: request.Options{ForceStatefulRecreation: true}}
 	for _, fn := range options {
 		fn(&o.options)
 	}
 	return w.submit(o)
 }
 
-func noRollback(o *run.Options) { o.NoRollback = true }
+func noRollback(o *request.Options) { o.NoRollback = true }
 
 func (w *world) destroy() runlog.Header {
 	w.Helper()

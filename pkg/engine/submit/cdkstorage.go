@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
@@ -21,7 +22,7 @@ const concurrentSidecars = 32
 type keeping map[runlog.StackRef]bool
 
 // prepareWithStorage is prepare for the asset storage that each stack uses.
-func (d Desk) prepareWithStorage(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
+func (d Desk) prepareWithStorage(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (request.Request, error) {
 	kept := keeping{}
 	if sub.Command == tasks.Migrate && sub.Options.KeepAssets {
 		for _, s := range stacks {
@@ -49,7 +50,7 @@ func (d Desk) prepareWithStorage(ctx context.Context, asm *assembly.Assembly, st
 		}
 	}
 	if err := reading.Wait(); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	return d.prepare(ctx, asm, stacks, sub, kept)
 }
@@ -70,12 +71,12 @@ func (d Desk) findKeeping(ctx context.Context, asm *assembly.Assembly, stacks []
 		return nil, err
 	}
 	kept := keeping{}
-	others := run.Request{Command: runlog.CommandDeploy, Options: run.Options{Group: sub.Options.Group}}
+	others := request.Request{Command: runlog.CommandDeploy, Options: request.Options{Group: sub.Options.Group}}
 	for i, s := range stacks {
 		if keeps[i] {
 			kept[d.Place(s)] = true
 		} else {
-			others.Stacks = append(others.Stacks, run.StackRequest{StackRef: d.Place(s)})
+			others.Stacks = append(others.Stacks, request.Stack{StackRef: d.Place(s)})
 		}
 	}
 	if asm == nil || len(others.Stacks) == 0 {
@@ -92,7 +93,7 @@ func (d Desk) findKeeping(ctx context.Context, asm *assembly.Assembly, stacks []
 
 // addHeirs adds the stacks of a request that have no state yet, and to which the app moves resources from a stack that keeps the storage.
 // The move would otherwise change those resources.
-func (k keeping) addHeirs(ctx context.Context, states stackstate.Bucket, req run.Request) error {
+func (k keeping) addHeirs(ctx context.Context, states stackstate.Bucket, req request.Request) error {
 	resolution := req.Moves.Resolve()
 	var heirs []runlog.StackRef
 	for _, s := range req.Stacks {

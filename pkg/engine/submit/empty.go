@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -33,7 +34,7 @@ func splitEmpty(stacks []*assembly.Stack, sub run.Submission) (others, empty []*
 
 // bypassEmpty makes the stacks of a request that depend on an empty stack depend on its dependencies instead. stacks has the stack of each
 // entry of req.Stacks, and empty is in dependency order.
-func (d Desk) bypassEmpty(req *run.Request, stacks, empty []*assembly.Stack) {
+func (d Desk) bypassEmpty(req *request.Request, stacks, empty []*assembly.Stack) {
 	selected := slices.Concat(stacks, empty)
 	for i, s := range stacks {
 		direct := s.Dependencies()
@@ -52,7 +53,7 @@ func (d Desk) bypassEmpty(req *run.Request, stacks, empty []*assembly.Stack) {
 }
 
 // addEmpty appends the empty stacks that are deployed to a request, which prunes them. It lists the others as skipped.
-func (d Desk) addEmpty(ctx context.Context, req *run.Request, empty []*assembly.Stack) error {
+func (d Desk) addEmpty(ctx context.Context, req *request.Request, empty []*assembly.Stack) error {
 	states := stackstate.New(d.Engine.States, d.Engine.Log)
 	for _, s := range empty {
 		switch deployed, err := hasState(ctx, states, d.Place(s)); {
@@ -61,7 +62,7 @@ func (d Desk) addEmpty(ctx context.Context, req *run.Request, empty []*assembly.
 		case !deployed:
 			req.Skipped = append(req.Skipped, d.Place(s))
 		default:
-			req.Stacks = append(req.Stacks, run.StackRequest{
+			req.Stacks = append(req.Stacks, request.Stack{
 				StackRef: d.Place(s), DisplayName: s.DisplayName, DependsOn: d.dependencies(s, empty), Role: d.role(s),
 				TerminationProtection: s.TerminationProtection, Part: stackgroup.Part{Pruned: true, Emptied: true},
 			})

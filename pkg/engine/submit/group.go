@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -14,7 +14,7 @@ import (
 )
 
 // describeApp adds the stacks of the whole assembly to the request of a deploy or a refactor, and appends the stacks that a deploy prunes.
-func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.Assembly, stacks []*assembly.Stack) error {
+func (d Desk) describeApp(ctx context.Context, req *request.Request, asm *assembly.Assembly, stacks []*assembly.Stack) error {
 	group := req.Options.Group
 	needsApp := group.Name != "" || req.Options.Context != "" || req.Command == tasks.Refactor
 	if asm == nil || req.Options.AssetsOnly || !needsApp {
@@ -36,9 +36,9 @@ func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.A
 		role := d.role(&assembly.Stack{Account: e.Account, Region: e.Region, Name: e.Name})
 		if role == nil {
 			// The roles of a rollout are by stack. Admission replaces this one.
-			role = req.Stacks[slices.IndexFunc(req.Stacks, func(s run.StackRequest) bool { return s.Account == e.Account })].Role
+			role = req.Stacks[slices.IndexFunc(req.Stacks, func(s request.Stack) bool { return s.Account == e.Account })].Role
 		}
-		req.Stacks = append(req.Stacks, run.StackRequest{
+		req.Stacks = append(req.Stacks, request.Stack{
 			StackRef: e.StackRef, DisplayName: e.Name, DependsOn: e.DependsOn, Role: role, Part: stackgroup.Part{Pruned: true},
 		})
 	}
@@ -47,7 +47,7 @@ func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.A
 }
 
 // pruned returns the stacks of a deploy's group that the whole assembly lacks, in the accounts and regions that it deploys to.
-func (d Desk) pruned(ctx context.Context, req run.Request) ([]stackgroup.Entry, error) {
+func (d Desk) pruned(ctx context.Context, req request.Request) ([]stackgroup.Entry, error) {
 	index := stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}
 	all, err := index.Read(ctx)
 	g, exists := all[req.Options.Group.Name]

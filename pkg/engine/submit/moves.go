@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -19,7 +19,7 @@ import (
 )
 
 // describeMoves sets the Moves of a deploy, its plan or a refactor. The request must have all of its stacks.
-func (d Desk) describeMoves(ctx context.Context, req *run.Request, asm *assembly.Assembly) error {
+func (d Desk) describeMoves(ctx context.Context, req *request.Request, asm *assembly.Assembly) error {
 	refactors := req.Command == tasks.Refactor
 	if asm == nil || req.Options.AssetsOnly || (req.Options.Task != nil && !refactors) {
 		return nil
@@ -82,7 +82,7 @@ func statefulOf(app []moves.Stack) (byStack map[string][]moves.Resource) {
 }
 
 // findDeparted looks in the app's group for the source stacks that have left the app, unless their entries name them exactly.
-func (d Desk) findDeparted(ctx context.Context, req *run.Request, app []moves.Stack) error {
+func (d Desk) findDeparted(ctx context.Context, req *request.Request, app []moves.Stack) error {
 	req.Moves.Group = req.Options.Group.Name
 	if !moves.Resolve(req.Moves.Entries, app, nil).NeedsGroup() {
 		return nil
@@ -91,7 +91,7 @@ func (d Desk) findDeparted(ctx context.Context, req *run.Request, app []moves.St
 	if err != nil {
 		return err
 	}
-	selected := collections.Set(collections.Map(req.Stacks, func(s run.StackRequest) runlog.StackRef { return s.StackRef }))
+	selected := collections.Set(collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef }))
 	own := slices.DeleteFunc(all.Sorted(), func(g stackgroup.Group) bool {
 		return !slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return selected[e.StackRef] })
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 )
@@ -19,7 +19,7 @@ import (
 const maxNested = 2500
 
 // nestedTemplates stores the templates of the stacks nested in s, at all depths.
-func nestedTemplates(ctx context.Context, writer *templateWriter, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect, assets assetname.Set) (map[string]run.NestedTemplate, error) {
+func nestedTemplates(ctx context.Context, writer *templateWriter, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect, assets assetname.Set) (map[string]request.Nested, error) {
 	w := nestedWalk{writer: writer, asm: asm, stack: s, to: to, assets: assets}
 	return w.store(ctx, s.Name, s.NestedTemplates, nil)
 }
@@ -34,8 +34,8 @@ type nestedWalk struct {
 }
 
 // store stores the given templates and, recursively, those that they refer to. outer has the paths of the enclosing templates.
-func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]string, outer []string) (map[string]run.NestedTemplate, error) {
-	var out map[string]run.NestedTemplate
+func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]string, outer []string) (map[string]request.Nested, error) {
+	var out map[string]request.Nested
 	for _, id := range slices.Sorted(maps.Keys(paths)) {
 		path := paths[id]
 		what := "nested stack " + id + " of " + parent
@@ -65,7 +65,7 @@ func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]
 		if body, err = w.to.Template(body); err != nil {
 			return nil, diag.From(err).InStack(parent + "/" + id)
 		}
-		var n run.NestedTemplate
+		var n request.Nested
 		if n.TemplateKey, n.Defaults, err = w.writer.keep(ctx, body, "template of "+what); err != nil {
 			return nil, err
 		}
@@ -77,7 +77,7 @@ func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]
 			n.AssetNames = assetname.Union(n.AssetNames, child.AssetNames)
 		}
 		if out == nil {
-			out = map[string]run.NestedTemplate{}
+			out = map[string]request.Nested{}
 		}
 		out[id] = n
 	}

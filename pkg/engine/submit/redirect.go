@@ -11,7 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -32,7 +34,7 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 	}
 	type user struct {
 		account, region string
-		role            run.Role
+		role            acting.Role
 	}
 	known := map[user]assetstore.Storage{}
 	out := make([]*assembly.Stack, len(stacks))
@@ -42,7 +44,7 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 		if len(s.Assets) == 0 || kept[at] {
 			continue
 		}
-		role := *cmp.Or(d.role(s), &run.Role{})
+		role := *cmp.Or(d.role(s), &acting.Role{})
 		own, ok := known[user{at.Account, at.Region, role}]
 		var err error
 		if !ok {
@@ -67,7 +69,7 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 
 // noteCustomStorage sets StorageBucket for the assets that go to a storage with custom names. The publisher of a control plane may not read
 // the marker that has those names. redirects are in the order of the request's stacks.
-func (d Desk) noteCustomStorage(req *run.Request, redirects []redirect) {
+func (d Desk) noteCustomStorage(req *request.Request, redirects []redirect) {
 	for i, r := range redirects {
 		s := req.Stacks[i]
 		if s.Account != d.home() || r.to == (assetstore.Storage{}) || r.to == assetstore.OwnNames(s.Account, s.Region) {
@@ -88,14 +90,14 @@ func (d Desk) noteCustomStorage(req *run.Request, redirects []redirect) {
 // ownStorage returns Slipway's asset storage for a stack, or the zero value if there is none. In the account of the state bucket, a marker
 // object names the storage. Another account can't write that marker, so its storage has well-known names, and is used if the stack's role
 // can see it.
-func (d Desk) ownStorage(ctx context.Context, at runlog.StackRef, role run.Role) (assetstore.Storage, error) {
+func (d Desk) ownStorage(ctx context.Context, at runlog.StackRef, role acting.Role) (assetstore.Storage, error) {
 	if at.Account == d.home() {
 		return assetstore.Read(ctx, d.Engine.Objects, at.Region)
 	}
 	if d.Engine.AssetTargets == nil {
 		return assetstore.Storage{}, nil
 	}
-	ctx = run.WithActing(ctx, run.Acting{Role: role, RunID: d.RunID, Stack: at})
+	ctx = acting.With(ctx, acting.Acting{Role: role, RunID: d.RunID, Stack: at})
 	if d.Engine.Roles != nil {
 		// The planner reports a role that can't be assumed.
 		if problem, err := d.Engine.Roles.Check(ctx, at.Account); problem != nil || err != nil {
@@ -125,12 +127,12 @@ func (d Desk) home() string {
 
 // prefetchOwnBucket checks the bucket that the marker of a stack's region usually names, while that marker is read. It returns a function
 // that waits for the check. If the guess is right, prefetchDestinations needs no request. A deploy does not repeat the guess of its plan.
-func (d Desk) prefetchOwnBucket(ctx context.Context, s *assembly.Stack, role run.Role, sub run.Submission) (wait func()) {
+func (d Desk) prefetchOwnBucket(ctx context.Context, s *assembly.Stack, role acting.Role, sub run.Submission) (wait func()) {
 	var checking sync.WaitGroup
 	at := d.Place(s)
 	hasFiles := slices.ContainsFunc(s.Assets, func(a assembly.Asset) bool { return a.Kind != assembly.AssetImage })
 	if d.Engine.Together && d.Engine.AssetTargets != nil && at.Account == d.home() && hasFiles && sub.PlanRun == "" && !sub.Options.SkipAssets {
-		ctx = run.WithActing(ctx, run.Acting{Role: role, RunID: d.RunID, Stack: at})
+		ctx = acting.With(ctx, acting.Acting{Role: role, RunID: d.RunID, Stack: at})
 		target := asset.Target{Account: at.Account, Region: at.Region, Bucket: assetstore.OwnNames(at.Account, at.Region).Bucket}
 		checking.Go(func() { _ = d.Engine.AssetTargets.CheckTarget(ctx, target) }) // the planner reports a bucket that it needs
 	}
@@ -139,7 +141,7 @@ func (d Desk) prefetchOwnBucket(ctx context.Context, s *assembly.Stack, role run
 
 // prefetchDestinations checks the buckets and repositories of a request's assets while its templates are stored, and returns a
 // function that waits for that. It helps only where this process also plans the deploy.
-func (d Desk) prefetchDestinations(ctx context.Context, req run.Request) (wait func()) {
+func (d Desk) prefetchDestinations(ctx context.Context, req request.Request) (wait func()) {
 	if !d.Engine.Together {
 		return func() {}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -51,17 +52,17 @@ func TestAssetsAndReferencesGoToOwnStorageWhereThereIsSome(t *testing.T) {
 // checked answers every check of a target with one error, and notes the role that asked.
 type checked struct {
 	err  error
-	role run.Role
+	role acting.Role
 }
 
 func (c *checked) CheckTarget(ctx context.Context, _ asset.Target) error {
-	c.role = run.ActingOf(ctx).Role
+	c.role = acting.Of(ctx).Role
 	return c.err
 }
 
 func TestAnotherAccountUsesOnboardedStorageIfItsRoleSeesIt(t *testing.T) {
 	const cdks, own = "cdk-hnb659fds-assets-222222222222-eu-west-1", "cdk-slipway-assets-222222222222-eu-west-1"
-	role := run.Role{ARN: "arn:aws:iam::222222222222:role/deploy", ExternalID: "id"}
+	role := acting.Role{ARN: "arn:aws:iam::222222222222:role/deploy", ExternalID: "id"}
 	stack := &assembly.Stack{
 		ID: "A", Name: "A", Account: "222222222222", Template: []byte(`{"Resources":{"F":{"Type":"AWS::Lambda::Function","Properties":{"Code":{"S3Bucket":"` + cdks + `"}}}}}`),
 		Assets: []assembly.Asset{{ID: "code", Kind: assembly.AssetFile, Destinations: []assembly.Destination{{ID: "d", Bucket: cdks, Key: "k"}}}},
@@ -77,7 +78,7 @@ func TestAnotherAccountUsesOnboardedStorageIfItsRoleSeesIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d, checker := desk(), &checked{err: c.err}
-			d.OwnStorage, d.Engine.AssetTargets, d.Accounts = true, checker, Accounts{ByStack: map[string]*run.Role{"A": &role}}
+			d.OwnStorage, d.Engine.AssetTargets, d.Accounts = true, checker, Accounts{ByStack: map[string]*acting.Role{"A": &role}}
 			req, err := d.Prepare(t.Context(), nil, []*assembly.Stack{stack}, run.Submission{Command: runlog.CommandDeploy})
 			if checker.role != role || (err != nil) != (c.want == "") {
 				t.Fatalf("checked as %+v: %v", checker.role, err)

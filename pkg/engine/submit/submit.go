@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -28,10 +29,10 @@ type Desk struct {
 	// Account and Region are the environment of environment-agnostic stacks. Assets for this environment keep their IDs.
 	Account string
 	Region  string
-	// Holder is the submitting process, in the modes that can detect its exit. See run.Request.
+	// Holder is the submitting process, in the modes that can detect its exit. See request.Request.
 	Holder string
 	// Role is the role for the stacks' calls to AWS. If it is nil, they use the credentials of the process.
-	Role *run.Role
+	Role *acting.Role
 	// Accounts has the roles that replace Role in individual accounts. It may be nil.
 	Accounts Accounts
 	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions that have it. It does not apply to a stack
@@ -50,22 +51,22 @@ type Accounts struct {
 	// Roles are the ARNs of roles by account. An empty ARN means no role.
 	Roles map[string]string
 	// ByStack has the roles that an admission policy has chosen, by the ID of the stack. They override Roles.
-	ByStack map[string]*run.Role
+	ByStack map[string]*acting.Role
 }
 
 // Prepare builds the request of a deployment of the given stacks, which must be in dependency order. It stores the templates and secrets,
 // but not the request, which run.Engine.Submit stores. It is idempotent. Stacks without resources come last in the request of a
 // deploy, or are left out.
-func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
+func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (request.Request, error) {
 	if err := sub.Options.Group.Check(commandOf(sub)); err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	if err := assembly.Supported(stacks); err != nil && sub.Deploys() {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	if asm != nil && sub.Deploys() {
 		if err := asm.CheckContext(); err != nil {
-			return run.Request{}, err
+			return request.Request{}, err
 		}
 	}
 
@@ -86,11 +87,11 @@ func commandOf(sub run.Submission) runlog.Command {
 }
 
 // prepare is Prepare for a valid submission. The assets of the stacks in kept are not redirected.
-func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, kept keeping) (run.Request, error) {
+func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, kept keeping) (request.Request, error) {
 	stacks, empty := splitEmpty(stacks, sub)
 	stacks, redirects, err := d.redirected(ctx, stacks, sub, kept)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	req, err := d.request(ctx, stacks, sub)
 	if err != nil {
@@ -150,9 +151,9 @@ func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 }
 
 // audited returns the stacks of a request as its audit record lists them.
-func audited(stacks []run.StackRequest) (list []runlog.AuditedStack) {
+func audited(stacks []request.Stack) (list []runlog.AuditedStack) {
 	for _, s := range stacks {
-		list = append(list, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
+		list = append(list, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &acting.Role{}).ARN})
 	}
 	return list
 }
@@ -163,7 +164,7 @@ func (d Desk) Place(s *assembly.Stack) runlog.StackRef {
 }
 
 // request builds the request for the stacks of a submission, without their templates.
-func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
+func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Submission) (request.Request, error) {
 	now := d.CreatedAt
 	if now.IsZero() {
 		now = d.Engine.Clock.Now().UTC()
@@ -172,8 +173,8 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	if id == "" {
 		id = run.NewRunID(now)
 	}
-	req := run.Request{
-		Version: run.RequestVersion, RunID: id, Command: sub.Command, Of: sub.Of, Caller: sub.Caller,
+	req := request.Request{
+		Version: request.Version, RunID: id, Command: sub.Command, Of: sub.Of, Caller: sub.Caller,
 		Region: d.Region, Options: sub.Options, PlanRun: sub.PlanRun, CreatedAt: now, Holder: d.Holder,
 	}
 	req.ShowPlan = sub.ShowPlan && sub.Command == runlog.CommandDeploy && sub.PlanRun == ""
@@ -183,7 +184,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	req.Options.Lenient = sub.Options.Lenient && sub.Command == runlog.CommandPlan
 	seen := map[string]bool{}
 	for _, s := range stacks {
-		r := run.StackRequest{
+		r := request.Stack{
 			StackRef:    d.Place(s),
 			DisplayName: s.DisplayName, DependsOn: d.dependencies(s, stacks), Tags: s.Tags, Constructs: s.Constructs,
 			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.role(s),
@@ -211,7 +212,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 			r.Assets = append(r.Assets, id)
 			if !seen[id] {
 				seen[id] = true
-				req.Assets = append(req.Assets, run.AssetRequest{ID: id, Asset: a})
+				req.Assets = append(req.Assets, request.Asset{ID: id, Asset: a})
 			}
 		}
 		req.Stacks = append(req.Stacks, r)
@@ -219,7 +220,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	return req, nil
 }
 
-func (d Desk) role(s *assembly.Stack) *run.Role {
+func (d Desk) role(s *assembly.Stack) *acting.Role {
 	if role, chosen := d.Accounts.ByStack[s.ID]; chosen {
 		return role
 	}
@@ -229,7 +230,7 @@ func (d Desk) role(s *assembly.Stack) *run.Role {
 	case arn == "":
 		return nil
 	default:
-		return &run.Role{ARN: arn}
+		return &acting.Role{ARN: arn}
 	}
 }
 

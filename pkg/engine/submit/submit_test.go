@@ -15,10 +15,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -57,7 +60,7 @@ func twoStacks() []*assembly.Stack {
 
 func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 	d := desk()
-	d.Role = &run.Role{ARN: "arn:aws:iam::111111111111:role/deploy"}
+	d.Role = &acting.Role{ARN: "arn:aws:iam::111111111111:role/deploy"}
 	stacks := twoStacks()
 	got, err := d.Prepare(t.Context(), nil, stacks, run.Submission{
 		Command: runlog.CommandDeploy, Caller: "me", Parameters: map[string]map[string]string{"A": {"Q": "line"}},
@@ -67,11 +70,11 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 	}
 	key := func(s *assembly.Stack) string {
 		sum := sha256.Sum256(s.Template)
-		return run.TemplateKey(hex.EncodeToString(sum[:]))
+		return layout.Template.Key(hex.EncodeToString(sum[:]))
 	}
-	want := run.Request{
-		Version: run.RequestVersion, RunID: got.RunID, Command: runlog.CommandDeploy, Caller: "me", Region: "eu-west-1", Holder: "process-1", CreatedAt: now,
-		Stacks: []run.StackRequest{
+	want := request.Request{
+		Version: request.Version, RunID: got.RunID, Command: runlog.CommandDeploy, Caller: "me", Region: "eu-west-1", Holder: "process-1", CreatedAt: now,
+		Stacks: []request.Stack{
 			{
 				StackRef: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "A"}, DisplayName: "App/A", TemplateKey: key(stacks[0]),
 				Parameters: map[string]string{"P": "app", "Q": "line"}, Tags: map[string]string{"team": "x"}, TerminationProtection: true,
@@ -82,7 +85,7 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 				DependsOn: []string{"A"}, Parameters: map[string]string{}, Assets: []string{"code.222222222222.us-east-1"}, AssetNames: []string{}, Role: d.Role,
 			},
 		},
-		Assets: []run.AssetRequest{
+		Assets: []request.Asset{
 			{ID: "code", Asset: stacks[0].Assets[0]}, {ID: "site", Asset: stacks[0].Assets[2]},
 			{ID: "code.222222222222.us-east-1", Asset: stacks[1].Assets[0]},
 		},
@@ -189,7 +192,7 @@ func TestANoEchoDefaultIsRemovedFromTheStoredTemplate(t *testing.T) {
 	d := desk()
 	asm := nesting(t, `{"Parameters":{"P":{"Type":"String","NoEcho":true,"Default":"marker"},"L":{"Type":"String","NoEcho":"true","Default":["marker"]},
 		"Named":{"Type":"AWS::SSM::Parameter::Value<String>","NoEcho":true,"Default":"/a/name"}},"Resources":{}}`)
-	sub := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Recursive: true}}
+	sub := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Recursive: true}}
 	if _, err := d.Prepare(t.Context(), asm, asm.Stacks, sub); err == nil || !strings.Contains(err.Error(), "no run vault") {
 		t.Errorf("without a vault it says %v", err)
 	}
@@ -207,7 +210,7 @@ func TestANoEchoDefaultIsRemovedFromTheStoredTemplate(t *testing.T) {
 func TestANestedStackThatContainsItselfIsRefused(t *testing.T) {
 	d := desk()
 	asm := nesting(t, "MIDDLE")
-	_, err := d.Prepare(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Recursive: true}})
+	_, err := d.Prepare(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Recursive: true}})
 	if err == nil || !strings.Contains(err.Error(), "a nested stack contains itself") || !strings.Contains(err.Error(), "Top") {
 		t.Errorf("it says %v", err)
 	}
@@ -226,7 +229,7 @@ func TestOnlyAPlanIsLenient(t *testing.T) {
 	for command, want := range map[runlog.Command]diag.Severity{
 		runlog.CommandPlan: diag.Warning, runlog.CommandDeploy: diag.Error, runlog.CommandDestroy: diag.Error, runlog.CommandRollback: diag.Error,
 	} {
-		req, err := desk().Prepare(t.Context(), nil, twoStacks(), run.Submission{Command: command, Options: run.Options{Lenient: true}})
+		req, err := desk().Prepare(t.Context(), nil, twoStacks(), run.Submission{Command: command, Options: request.Options{Lenient: true}})
 		if got := req.Options.Severity(); err != nil || got != want {
 			t.Errorf("what guards and policies have against a %s is a %v: %v", command, got, err)
 		}

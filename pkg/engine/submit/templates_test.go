@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -17,7 +18,7 @@ func TestATemplateIsSentOnlyIfTheBucketIsNotKnownToHaveIt(t *testing.T) {
 		d := desk()
 		d.Engine.Together = together
 		objects := d.Engine.Objects
-		var req run.Request
+		var req request.Request
 		for _, step := range []struct {
 			name                  string
 			deleted               bool

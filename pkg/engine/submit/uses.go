@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -21,7 +20,7 @@ func (d Desk) assetID(a assembly.Asset, at runlog.StackRef) string {
 
 // listAssetUses sets the AssetUses of a request's stacks. These are the assets in a stack's own manifest, and those of the app's other
 // stacks that its templates refer to. stacks and redirects are in the order of the request's stacks.
-func (d Desk) listAssetUses(req *run.Request, asm *assembly.Assembly, stacks []*assembly.Stack, redirects []redirect) {
+func (d Desk) listAssetUses(req *request.Request, asm *assembly.Assembly, stacks []*assembly.Stack, redirects []redirect) {
 	type declared struct {
 		asset assembly.Asset
 		by    runlog.StackRef

@@ -79,7 +79,7 @@ type Uploads struct {
 	}
 	Reports interface {
 		run.Reports
-		Finished(context.Context, run.Request, request.TaskReport) error
+		Finished(context.Context, request.Request, request.TaskReport) error
 	}
 	Publisher run.UploadPublisher
 }

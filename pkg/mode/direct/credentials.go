@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 )
 
 // useCredentials configures the IAM role or AWS profile to use for each target account.
@@ -20,7 +20,7 @@ import (
 func (p *Plane) useCredentials(opts Options) {
 	p.Roles, p.accounts.Roles, p.accounts.Profiles = map[string]string{}, map[string]string{}, map[string]*accounts.Profile{}
 	if opts.Role != "" {
-		p.Role = &run.Role{ARN: opts.Role}
+		p.Role = &acting.Role{ARN: opts.Role}
 	}
 	for account, name := range opts.Profiles {
 		if opts.Roles[account] == "" {

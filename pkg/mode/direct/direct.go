@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/wiring"
@@ -191,7 +192,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.withFlushBeforeDetach(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir = filepath.Join(opts.Dir, "rollouts")
 	p.Accounts = clients.Config
-	p.CloudWatch = func(as run.Acting) spec.AlarmReader { return alarms.Reader(clients.Config, as) }
+	p.CloudWatch = func(as acting.Acting) spec.AlarmReader { return alarms.Reader(clients.Config, as) }
 	p.useCredentials(opts)
 	if err := p.Start(); err != nil {
 		return nil, errors.Join(err, process.Close())
@@ -208,7 +209,7 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 		bucket = p.bucket // Old versions are deleted with a client of their own.
 		sealer = newReadOnlySealer(sealer)
 	}
-	p.writeBehind = behind.New(bucket, clk, Kind)
+	p.writeBehind = behind.New(bucket, clk, wiring.WriteKind)
 	p.writeBehind.Lost = func(run string) {
 		if stopped := p.writeBehind.Failure(""); stopped != nil {
 			p.heartbeat.giveUp(stopped)

@@ -2,7 +2,7 @@
 // persistent data is stored in the state bucket. This mode does not need a control plane, and is also used to install the control plane
 // itself.
 //
-// Package inprocess executes the runs, controlplane.Accounts creates the clients, and package runlog/objects stores the run log. This
+// Package inprocess executes the runs, accounts.Accounts creates the clients, and package runlog/objects stores the run log. This
 // package adds the parts that are needed to work without a server:
 //
 //   - Liveness (heartbeat.go): a process that executes runs writes a heartbeat to the bucket every few seconds. When the heartbeat stops,

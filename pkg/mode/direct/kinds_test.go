@@ -3,6 +3,7 @@ package direct
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/wiring"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -38,7 +39,7 @@ func TestKindOrdersKeysAndListings(t *testing.T) {
 		{runningKey("arn:web-" + id), behind.Note, id},
 		{"unknown", behind.Shared, ""},
 	} {
-		if kind, of := Kind(c.key); kind != c.kind || of != c.of {
+		if kind, of := wiring.WriteKind(c.key); kind != c.kind || of != c.of {
 			t.Errorf("%s has kind %d of %q, want kind %d of %q", c.key, kind, of, c.kind, c.of)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
@@ -33,7 +34,7 @@ type laptop struct {
 	*testing.T
 	cloud   *fakeaws.Cloud
 	dir     string
-	options run.Options
+	options request.Options
 	// parameters are the values of template parameters, and readOnly is Options.ReadOnly.
 	parameters map[string]map[string]string
 	readOnly   bool

@@ -2,6 +2,7 @@ package direct
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
@@ -13,7 +14,7 @@ import (
 func (p *Plane) functionLogs(stack runlog.StackRef) functionlogs.Reader {
 	clients := &accounts.Accounts{Base: p.cfg, Own: p.Account, Direct: true, Roles: p.accounts.Roles, Profiles: p.accounts.Profiles}
 	// Make up a run ID. It is needed only to name the session when the IAM role is assumed.
-	as := run.Acting{Stack: stack, RunID: run.NewRunID(p.Clock.Now())}
+	as := acting.Acting{Stack: stack, RunID: run.NewRunID(p.Clock.Now())}
 	if arn, listed := p.Roles[stack.Account]; listed {
 		as.Role.ARN = arn
 	} else if p.Role != nil {

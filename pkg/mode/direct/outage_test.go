@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 )
 
@@ -110,7 +110,7 @@ func TestAResumedDeployRollsBackToWhereTheCommandBegan(t *testing.T) {
 		onLaptop(t, []string{"A a 1"}, func(l *laptop) {
 			l.must(l.deploy("Other", "T taken 0"))
 			time.Sleep(time.Hour)
-			l.options = run.Options{DisableValidation: true, NoRollback: true}
+			l.options = request.Options{DisableValidation: true, NoRollback: true}
 			l.wantError(l.deploy("App", "A a 2", "T taken 1 A"), "FAILED")
 			l.options.NoRollback = false
 			l.offlineBefore(operation, 5*time.Minute)
@@ -125,7 +125,7 @@ func TestAResumedDeployRollsBackToWhereTheCommandBegan(t *testing.T) {
 
 func TestAResumedDeployRecreatesAResourceOnce(t *testing.T) {
 	onLaptop(t, []string{"A a 1"}, func(l *laptop) {
-		l.options = run.Options{Recreate: []string{"A"}, Replace: true}
+		l.options = request.Options{Recreate: []string{"A"}, Replace: true}
 		deletes := 0
 		l.fault = func(_ int, r *http.Request) answer {
 			if !strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteStream") {

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/activity"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
@@ -37,7 +38,7 @@ func (b *slowBuild) Publish(ctx context.Context, _ assembly.Asset, _ asset.Env) 
 }
 
 // duringASlowBuild starts a deploy, and calls test when its asset has been building for 20 minutes.
-func duringASlowBuild(t *testing.T, options run.Options, test func(t *testing.T, p *Plane, runID string, build *slowBuild)) {
+func duringASlowBuild(t *testing.T, options request.Options, test func(t *testing.T, p *Plane, runID string, build *slowBuild)) {
 	synctest.Test(t, func(t *testing.T) {
 		p := planeWithLatency(t)
 		defer func() {
@@ -60,7 +61,7 @@ func duringASlowBuild(t *testing.T, options run.Options, test func(t *testing.T,
 }
 
 func TestABuildOfAnHourIsStartedOnceAndKeepsItsLease(t *testing.T) {
-	duringASlowBuild(t, run.Options{}, func(t *testing.T, p *Plane, id string, build *slowBuild) {
+	duringASlowBuild(t, request.Options{}, func(t *testing.T, p *Plane, id string, build *slowBuild) {
 		if op, err := p.Log().Op(t.Context(), id, "asset.image"); err != nil || !op.Lease.Until.After(time.Now()) {
 			t.Errorf("the lease is %+v at %s: %v", op.Lease, time.Now(), err)
 		}
@@ -75,7 +76,7 @@ func TestABuildOfAnHourIsStartedOnceAndKeepsItsLease(t *testing.T) {
 
 func TestCancellingARunStopsItsBuild(t *testing.T) {
 	for _, assetsOnly := range []bool{false, true} {
-		duringASlowBuild(t, run.Options{AssetsOnly: assetsOnly}, func(t *testing.T, p *Plane, id string, build *slowBuild) {
+		duringASlowBuild(t, request.Options{AssetsOnly: assetsOnly}, func(t *testing.T, p *Plane, id string, build *slowBuild) {
 			began := time.Now()
 			if err := p.Cancel(t.Context(), id, "me"); err != nil {
 				t.Fatal(err)
@@ -89,7 +90,7 @@ func TestCancellingARunStopsItsBuild(t *testing.T) {
 }
 
 func TestABuildStopsWhenAnotherInvocationHasTakenItsLease(t *testing.T) {
-	duringASlowBuild(t, run.Options{}, func(t *testing.T, p *Plane, id string, build *slowBuild) {
+	duringASlowBuild(t, request.Options{}, func(t *testing.T, p *Plane, id string, build *slowBuild) {
 		time.Sleep(time.Minute)
 		op, err := p.Log().Op(t.Context(), id, "asset.image")
 		if err != nil {

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
@@ -80,7 +81,7 @@ func (l *laptop) compare(stacks []*assembly.Stack) (c comparison) {
 	l.readOnly = true
 	l.must(l.command(func(p plane.Plane) error {
 		runID, err := p.Submit(l.Context(), &assembly.Assembly{}, stacks, run.Submission{
-			Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}, Parameters: l.parameters, Transient: true, ReadOnly: true,
+			Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Lenient: true}, Parameters: l.parameters, Transient: true, ReadOnly: true,
 		})
 		if err != nil {
 			return err

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -65,7 +65,7 @@ func (p *Plane) keepMarkerCached(ctx context.Context) error {
 // findAssetBucket looks for the region's asset bucket with the caller's credentials.
 func (p *Plane) findAssetBucket(ctx context.Context) {
 	if own, err := assetstore.Read(ctx, p.bucket, p.Region); err == nil && own.Bucket != "" {
-		ctx = run.WithActing(ctx, run.Acting{Stack: runlog.StackRef{Account: p.Account, Region: p.Region}})
+		ctx = acting.With(ctx, acting.Acting{Stack: runlog.StackRef{Account: p.Account, Region: p.Region}})
 		_ = p.Engine.AssetTargets.CheckTarget(ctx, asset.Target{Account: p.Account, Region: p.Region, Bucket: own.Bucket})
 	}
 }

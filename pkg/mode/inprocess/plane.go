@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -58,7 +59,7 @@ type Plane struct {
 	// suspended for a long time.
 	Fresh func() bool
 	// Role is the role for the AWS calls of all stacks. Nil means the process's own credentials.
-	Role *run.Role
+	Role *acting.Role
 	// Roles maps account IDs to the IAM roles to use there, in place of the Role field. See submit.Accounts.
 	Roles map[string]string
 	// OwnStorage is true if assets should go to Slipway's own bucket and image repository, instead of those of `cdk bootstrap`. It takes
@@ -88,7 +89,7 @@ type Plane struct {
 	Accounts func(account, region string) aws.Config
 	// CloudWatch returns a reader of CloudWatch alarms. A rollout uses it in bake steps, which watch alarms for a time. It is not used if AWS
 	// is simulated.
-	CloudWatch func(as run.Acting) spec.AlarmReader
+	CloudWatch func(as acting.Acting) spec.AlarmReader
 	// Poll is the polling interval for a run of another process. Zero means 20 ms.
 	Poll time.Duration
 

@@ -166,7 +166,7 @@ func TestSameNamedStacksAreIsolatedAcrossAccountsAndRegions(t *testing.T) {
 	failing[4].template["Resources"].(object)["P"] = ssmParameterWith("broken")
 	failing[4].template["Resources"].(object)["First"] = with(resource("AWS::SSM::Parameter", object{"Type": "String", "Value": "taken"}), "DependsOn", "P")
 	failing[4].template["Resources"].(object)["Second"] = resource("AWS::SSM::Parameter", object{"Name": ref("First"), "Type": "String", "Value": "x"})
-	a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}}, runlog.ResultFailed, failing...)
+	a.do(run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoRollback: true}}, runlog.ResultFailed, failing...)
 	a.wantValues(devAccount, usRegion, devAccount+usRegion+"v2", devAccount+usRegion+"v2", "broken", "taken")
 	want("v2", ownAccount, prodAccount)
 	a.succeed(runlog.CommandRollback, failing[4])
@@ -312,7 +312,7 @@ func TestAStackOfAnEarlierReleaseStaysUntilTheOwnAccountNeedsItsKey(t *testing.T
 	}
 	for _, command := range []runlog.Command{tasks.StatePull, tasks.StateRemove} {
 		task := &request.Task{Input: json.RawMessage(`{"stack":"web"}`)}
-		a.do(run.Submission{Command: command, Options: run.Options{Task: task}}, runlog.ResultFailed, in(ownAccount, "own"))
+		a.do(run.Submission{Command: command, Options: request.Options{Task: task}}, runlog.ResultFailed, in(ownAccount, "own"))
 	}
 	a.wantState(slices.Concat(prod, shared)...)
 
@@ -394,7 +394,7 @@ func TestATaskThatCreatesStateMovesTheOccupant(t *testing.T) {
 	dev := stackInEnv{"db", devAccount, usRegion, exporting("dev")}
 	a.deployAsRelease(dev)
 	input := must(json.Marshal(tasks.PushInput{Stack: "db", Record: []byte(`{"version":8,"stackName":"db","region":"us-east-1","resources":{},"outputs":{}}`)}))(t)
-	a.do(run.Submission{Command: tasks.StatePush, Options: run.Options{Task: &request.Task{Input: input}}}, runlog.ResultSucceeded, stackInEnv{"db", ownAccount, usRegion, exporting("own")})
+	a.do(run.Submission{Command: tasks.StatePush, Options: request.Options{Task: &request.Task{Input: input}}}, runlog.ResultSucceeded, stackInEnv{"db", ownAccount, usRegion, exporting("own")})
 	a.wantState("_accounts/"+devAccount+"/db/us-east-1", "db/us-east-1")
 	a.succeed(runlog.CommandDeploy, dev, stackInEnv{"web", devAccount, usRegion, parameterAndNestedStack(importOf("DbHost"))})
 	a.wantValues(devAccount, usRegion, "dev", "dev", "dev")
@@ -421,7 +421,7 @@ func TestStateWithoutAnAccountIsAssignedByTheUser(t *testing.T) {
 			if _, reported := a.do(run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed, in(devAccount)); !strings.Contains(reported, "does not say which account") {
 				t.Errorf("the deploy was refused with %s", reported)
 			}
-			a.do(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{StateAccount: owner}}, runlog.ResultSucceeded, in(devAccount))
+			a.do(run.Submission{Command: runlog.CommandDeploy, Options: request.Options{StateAccount: owner}}, runlog.ResultSucceeded, in(devAccount))
 			// Later deploys no longer need the StateAccount option.
 			a.succeed(runlog.CommandDeploy, in(devAccount))
 			a.succeed(runlog.CommandDeploy, in(ownAccount))

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -212,7 +213,7 @@ func TestWithoutValidationTheServiceChecksValues(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	template := plainTemplate()
 	props(template["Resources"].(object), "Name")["Type"] = "Strng"
-	h := submit(t, p, writeApp(t, map[string]object{"Bad": template}, nil), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{DisableValidation: true}})
+	h := submit(t, p, writeApp(t, map[string]object{"Bad": template}, nil), run.Submission{Command: runlog.CommandDeploy, Options: request.Options{DisableValidation: true}})
 	if h.Result != runlog.ResultFailed || h.Failure == nil || h.Failure.LogicalID != "Name" {
 		t.Fatalf("the run is %s with %+v", h.Result, h.Failure)
 	}
@@ -400,7 +401,7 @@ func TestADamagedStateIsRefused(t *testing.T) {
 				}
 			}
 			for _, of := range []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy} {
-				h := submit(t, p, asm, run.Submission{Command: runlog.CommandPlan, Of: of, Options: run.Options{Lenient: true}})
+				h := submit(t, p, asm, run.Submission{Command: runlog.CommandPlan, Of: of, Options: request.Options{Lenient: true}})
 				warned := false
 				for _, x := range h.Diagnostics {
 					warned = warned || x.Severity == diag.Warning && x.Stack == "Bad" && strings.Contains(x.Path, d.path)
@@ -417,7 +418,7 @@ func TestADamagedStateIsRefused(t *testing.T) {
 			defer put(t, p, key, valid.Body)
 			for _, sub := range []run.Submission{
 				{Command: runlog.CommandDeploy}, {Command: runlog.CommandDestroy},
-				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}},
+				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Lenient: true}},
 			} {
 				h := submit(t, p, asm, sub)
 				if h.Result != runlog.ResultFailed || len(h.Diagnostics) != 1 || !strings.Contains(h.Diagnostics[0].Next, "state.json") {

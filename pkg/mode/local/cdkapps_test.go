@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -65,7 +66,7 @@ func deployTwice(t *testing.T, dir string) (problem string) {
 		return err.Error()
 	}
 	p := openPlane(t, Options{Dir: t.TempDir()})
-	sub := run.Submission{Command: runlog.CommandDeploy, Caller: "test@host", Options: run.Options{SkipAssets: true}}
+	sub := run.Submission{Command: runlog.CommandDeploy, Caller: "test@host", Options: request.Options{SkipAssets: true}}
 	id, err := p.Submit(t.Context(), asm, asm.Stacks, sub)
 	if err != nil {
 		return err.Error()

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/examples/gen"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -66,7 +67,7 @@ func TestGeneratedAssembliesChangeAsExpectedBetweenVersions(t *testing.T) {
 				asm = variant(t, spec.Name, v)
 				before := liveKeys(t, p)
 				h := submit(t, p, asm, run.Submission{
-					Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true},
+					Command: runlog.CommandDeploy, Options: request.Options{ForceStatefulRecreation: true},
 				})
 				where := fmt.Sprintf("deploy %d, of version %d", i+1, v)
 				if h.Result != runlog.ResultSucceeded {
@@ -181,7 +182,7 @@ func unchanged(t *testing.T, p *Plane, asm *assembly.Assembly, where string) {
 // destroyAll destroys the stacks of an assembly and checks that nothing is left: no resource, no state.
 func destroyAll(t *testing.T, p *Plane, asm *assembly.Assembly) {
 	t.Helper()
-	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
+	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: request.Options{DeleteRetained: true}})
 	if h.Result != runlog.ResultSucceeded {
 		t.Errorf("destroy: %s", describeRun(t, p, h))
 	}

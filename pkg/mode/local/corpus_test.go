@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -66,7 +67,7 @@ func roundTrip(t *testing.T, dir string) tripResult {
 		r.problem = "second deploy is not without changes: " + describeRun(t, p, h)
 		return r
 	}
-	h = submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
+	h = submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: request.Options{DeleteRetained: true}})
 	if h.Result != runlog.ResultSucceeded {
 		r.problem = "destroy: " + describeRun(t, p, h)
 		return r

@@ -20,6 +20,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -31,7 +32,7 @@ type childSpec struct {
 	Dir      string // the --local directory
 	Assembly string
 	Command  runlog.Command
-	Options  run.Options
+	Options  request.Options
 	// Die names the step at which the child process kills itself, such as "after create Queue". If it is empty, the process runs to the
 	// end.
 	Die string
@@ -219,7 +220,7 @@ func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 }
 
 // crashOptions allows the replacement of the queue, which is stateful.
-var crashOptions = run.Options{ForceStatefulRecreation: true}
+var crashOptions = request.Options{ForceStatefulRecreation: true}
 
 // crashPhases deploys, updates and destroys the test app once without a crash. Before each of these commands, it saves a copy of the
 // --local directory.

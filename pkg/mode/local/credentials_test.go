@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -48,7 +48,7 @@ func TestCredentialsReachTheirReadersButNotTheState(t *testing.T) {
 	deploy := func(status string, serial int, note string) {
 		t.Helper()
 		app := credentialsApp(t, status, serial, note)
-		h := deployWith(t, p, app, run.Options{})
+		h := deployWith(t, p, app, request.Options{})
 		record, _, err := p.States().Load(t.Context(), "Keys", p.region)
 		if h.Result != runlog.ResultSucceeded || err != nil {
 			t.Fatalf("got %v, %v; want SUCCEEDED and no error", describeRun(t, p, h), err)
@@ -67,7 +67,7 @@ func TestCredentialsReachTheirReadersButNotTheState(t *testing.T) {
 	}
 	deploy("Active", 1, "one")
 	deploy("Inactive", 1, "one")
-	h := deployWith(t, p, credentialsApp(t, "Inactive", 1, "two"), run.Options{})
+	h := deployWith(t, p, credentialsApp(t, "Inactive", 1, "two"), request.Options{})
 	if reported := describeRun(t, p, h); h.Result == runlog.ResultSucceeded || !strings.Contains(reported, "Key.SecretAccessKey is needed") {
 		t.Errorf("a reader is changed without the secret: %s", reported)
 	}
@@ -77,7 +77,7 @@ func TestCredentialsReachTheirReadersButNotTheState(t *testing.T) {
 
 func TestAStageMovesToAnotherAPIAndStaysWithCloudControlOnceItIsThere(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
-	deploy := func(api, note string, opts run.Options, want provider.Route) *assembly.Assembly {
+	deploy := func(api, note string, opts request.Options, want provider.Route) *assembly.Assembly {
 		t.Helper()
 		app := writeApp(t, map[string]object{"Apis": {"Resources": object{
 			"One":   resource("AWS::ApiGateway::RestApi", object{"Name": "one"}),
@@ -93,9 +93,9 @@ func TestAStageMovesToAnotherAPIAndStaysWithCloudControlOnceItIsThere(t *testing
 		}
 		return app
 	}
-	deploy("One", "a", run.Options{}, provider.RouteSDK)
-	deploy("Two", "a", run.Options{}, provider.RouteSDK)
-	deploy("One", "a", run.Options{RecreateVia: map[string]provider.Route{"Stage": provider.RouteCloudControl}}, provider.RouteCloudControl)
-	deploy("One", "b", run.Options{}, provider.RouteCloudControl)
-	destroyAll(t, p, deploy("Two", "b", run.Options{}, provider.RouteCloudControl))
+	deploy("One", "a", request.Options{}, provider.RouteSDK)
+	deploy("Two", "a", request.Options{}, provider.RouteSDK)
+	deploy("One", "a", request.Options{RecreateVia: map[string]provider.Route{"Stage": provider.RouteCloudControl}}, provider.RouteCloudControl)
+	deploy("One", "b", request.Options{}, provider.RouteCloudControl)
+	destroyAll(t, p, deploy("Two", "b", request.Options{}, provider.RouteCloudControl))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -125,7 +126,7 @@ func reversibleApp(t *testing.T, version int) *assembly.Assembly {
 	return writeApp(t, templates, nil)
 }
 
-func deployWith(t *testing.T, p *Plane, asm *assembly.Assembly, opts run.Options) runlog.Header {
+func deployWith(t *testing.T, p *Plane, asm *assembly.Assembly, opts request.Options) runlog.Header {
 	t.Helper()
 	opts.ForceStatefulRecreation = true
 	return submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: opts})
@@ -154,12 +155,12 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 			f := &faults{}
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			v1, v2 := reversibleApp(t, 1), reversibleApp(t, 2)
-			if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
+			if h := deployWith(t, p, v1, request.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			before := snapshotOf(t, p, "Crash")
 			f.once(step, provider.KindInvalid)
-			h := deployWith(t, p, v2, run.Options{})
+			h := deployWith(t, p, v2, request.Options{})
 			if h.Result != runlog.ResultFailed || h.Failure == nil {
 				t.Fatalf("the deploy is %s with %v", h.Result, h.Failure)
 			}
@@ -172,7 +173,7 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 			checkConsistent(t, p, "after the rollback")
 			unchanged(t, p, v1, "the old version after the rollback")
 			f.set(nil)
-			if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
+			if h := deployWith(t, p, v2, request.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("the change without the fault: %s", describeRun(t, p, h))
 			}
 			checkDeployed(t, p, v2, "the change without the fault")
@@ -188,7 +189,7 @@ func TestAFirstDeployThatFailsLeavesNothing(t *testing.T) {
 			f.on(step, provider.KindInvalid)
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			asm := crashApp(t, 1)
-			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultFailed {
+			if h := deployWith(t, p, asm, request.Options{}); h.Result != runlog.ResultFailed {
 				t.Fatalf("the deploy is %s", h.Result)
 			}
 			if w := snapshotOf(t, p, "Crash"); w.Record != nil || len(w.Live) > 0 {
@@ -199,7 +200,7 @@ func TestAFirstDeployThatFailsLeavesNothing(t *testing.T) {
 			}
 			checkConsistent(t, p, "after the rollback")
 			f.set(nil)
-			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
+			if h := deployWith(t, p, asm, request.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("without the fault: %s", describeRun(t, p, h))
 			}
 			checkDeployed(t, p, asm, "without the fault")
@@ -213,7 +214,7 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir, WrapProvider: f.decorator()})
 	asm := crashApp(t, 1)
-	h := deployWith(t, p, asm, run.Options{NoRollback: true})
+	h := deployWith(t, p, asm, request.Options{NoRollback: true})
 	if h.Result != runlog.ResultFailed || h.Counts.Created == 0 || h.Counts.Failed != 1 || h.Counts.Skipped == 0 {
 		t.Fatalf("the deploy is %s with %+v", h.Result, h.Counts)
 	}
@@ -231,7 +232,7 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 	}
 	before := sandboxWork(t, dir)
 	f.set(nil)
-	again := deployWith(t, p, asm, run.Options{})
+	again := deployWith(t, p, asm, request.Options{})
 	if again.Result != runlog.ResultSucceeded {
 		t.Fatalf("the next deploy: %s", describeRun(t, p, again))
 	}
@@ -271,7 +272,7 @@ func TestTransientFaultsAreRetried(t *testing.T) {
 			})
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			asm := crashApp(t, 1)
-			h := deployWith(t, p, asm, run.Options{})
+			h := deployWith(t, p, asm, request.Options{})
 			if h.Result != runlog.ResultSucceeded {
 				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
@@ -300,7 +301,7 @@ func TestPersistentFaultsFail(t *testing.T) {
 			f := &faults{}
 			f.on("create Queue", kind)
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
-			h := deployWith(t, p, crashApp(t, 1), run.Options{})
+			h := deployWith(t, p, crashApp(t, 1), request.Options{})
 			if h.Result != runlog.ResultFailed || h.Failure == nil || h.Failure.LogicalID != "Queue" || !strings.Contains(h.Failure.Detail, string(kind)) {
 				t.Fatalf("the deploy is %s with %+v", h.Result, h.Failure)
 			}
@@ -324,7 +325,7 @@ func TestADeletionThatFailsLeavesTheRestToTheNextDestroy(t *testing.T) {
 			f := &faults{}
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 			asm := crashApp(t, 1)
-			if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
+			if h := deployWith(t, p, asm, request.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 			}
 			f.on("delete Role", kind)
@@ -353,7 +354,7 @@ func TestTheNextDeployRetriesAFailedCleanup(t *testing.T) {
 	f := &faults{}
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 	v1, v2 := crashApp(t, 1), crashApp(t, 2)
-	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, v1, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	f.set(func(step string, _ int) *provider.Error {
@@ -362,12 +363,12 @@ func TestTheNextDeployRetriesAFailedCleanup(t *testing.T) {
 		}
 		return nil
 	})
-	h := deployWith(t, p, v2, run.Options{})
+	h := deployWith(t, p, v2, request.Options{})
 	if h.Result != runlog.ResultPartial || h.Counts.Failed != 2 {
 		t.Fatalf("the deploy is %s with %+v: %s", h.Result, h.Counts, describeRun(t, p, h))
 	}
 	f.set(nil)
-	if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, v2, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("the next deploy: %s", describeRun(t, p, h))
 	}
 	checkDeployed(t, p, v2, "the next deploy")
@@ -380,11 +381,11 @@ func TestAFailedRollbackReportsTheCurrentState(t *testing.T) {
 	f := &faults{}
 	p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 	v1, v2 := reversibleApp(t, 1), reversibleApp(t, 2)
-	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, v1, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	f.on("update Function", provider.KindAccessDenied)
-	h := deployWith(t, p, v2, run.Options{})
+	h := deployWith(t, p, v2, request.Options{})
 	if h.Result != runlog.ResultFailed || h.Failure == nil || h.Failure.LogicalID != "Function" {
 		t.Fatalf("the deploy is %s with %+v", h.Result, h.Failure)
 	}
@@ -395,7 +396,7 @@ func TestAFailedRollbackReportsTheCurrentState(t *testing.T) {
 		t.Errorf("the rollback journal is gone although the rollback is not complete: %v", err)
 	}
 	f.set(nil)
-	if h := deployWith(t, p, v2, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, v2, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("the next deploy: %s", describeRun(t, p, h))
 	}
 	checkDeployed(t, p, v2, "the next deploy")
@@ -426,12 +427,12 @@ func TestARollbackRecreatesAResourceThatWasDeletedFirst(t *testing.T) {
 	templates := crashTemplates(2)
 	with(templates["Crash"]["Resources"].(object)["New"].(object), "DependsOn", "Routes")
 	v2 := writeApp(t, templates, nil)
-	if h := deployWith(t, p, v1, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, v1, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	before := snapshotOf(t, p, "Crash")
 	f.on("create New", provider.KindInvalid)
-	h := deployWith(t, p, v2, run.Options{})
+	h := deployWith(t, p, v2, request.Options{})
 	if h.Result != runlog.ResultFailed {
 		t.Fatalf("the deploy is %s", h.Result)
 	}
@@ -445,7 +446,7 @@ func TestARollbackRecreatesAResourceThatWasDeletedFirst(t *testing.T) {
 	checkConsistent(t, p, "after the rollback")
 	f.set(nil)
 	for _, asm := range []*assembly.Assembly{v1, v2} {
-		if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
+		if h := deployWith(t, p, asm, request.Options{}); h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 		checkDeployed(t, p, asm, "after the rollback")

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -64,7 +65,7 @@ func TestAnImageThatNothingCanBuildIsLeftOutUnlessItIsAskedFor(t *testing.T) {
 	}
 	p := openPlane(t, Options{Dir: t.TempDir(), ImageBuilder: "no-such-builder"})
 	asm := withImage(t, assembly.Asset{Path: context, Manifest: manifest})
-	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{BuildImages: true}})
+	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: request.Options{BuildImages: true}})
 	if h.Result != runlog.ResultFailed || !strings.Contains(describeRun(t, p, h), "no image builder is available") || len(liveKeys(t, p)) > 0 {
 		t.Fatalf("with --build: %s", describeRun(t, p, h))
 	}

@@ -74,7 +74,7 @@ func (w tables) do(app *assembly.Assembly, sub run.Submission, want runlog.Resul
 }
 
 // deploy computes a plan and deploys exactly that plan. It returns the plan's deletions, as "delete ID" or "retain ID".
-func (w tables) deploy(app *assembly.Assembly, options run.Options, want runlog.Result) (removals []string) {
+func (w tables) deploy(app *assembly.Assembly, options request.Options, want runlog.Result) (removals []string) {
 	w.Helper()
 	options.ForceStatefulRecreation = true
 	shown, _ := w.do(app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: options}, runlog.ResultSucceeded)
@@ -119,10 +119,10 @@ func (w tables) wantRemovals(got []string, want ...string) {
 // replaced deploys a DynamoDB table and then replaces it, while making the deletion of the old table fail. It returns the IDs of both
 // tables.
 func (w tables) replaced() (old, current string) {
-	w.deploy(w.app(keyedTable("a", ""), nil), run.Options{}, runlog.ResultSucceeded)
+	w.deploy(w.app(keyedTable("a", ""), nil), request.Options{}, runlog.ResultSucceeded)
 	old = w.current()
 	w.failDeletes.Store(true)
-	w.deploy(w.app(keyedTable("b", ""), nil), run.Options{}, runlog.ResultPartial)
+	w.deploy(w.app(keyedTable("b", ""), nil), request.Options{}, runlog.ResultPartial)
 	w.failDeletes.Store(false)
 	return old, w.current()
 }
@@ -136,9 +136,9 @@ func TestAPendingDeletionIsInThePlanAndObeysTheCurrentPolicy(t *testing.T) {
 			w.wantRemovals(w.removals(destroy), "delete "+old)
 
 			app := w.app(keyedTable("b", policy), nil)
-			w.wantRemovals(w.deploy(app, run.Options{}, runlog.ResultSucceeded), verb+old)
+			w.wantRemovals(w.deploy(app, request.Options{}, runlog.ResultSucceeded), verb+old)
 			w.wantLive(map[string][]string{"": {current}, "Retain": {old, current}}[policy]...)
-			w.wantRemovals(w.deploy(app, run.Options{}, runlog.ResultSucceeded))
+			w.wantRemovals(w.deploy(app, request.Options{}, runlog.ResultSucceeded))
 		})
 	}
 }
@@ -146,7 +146,7 @@ func TestAPendingDeletionIsInThePlanAndObeysTheCurrentPolicy(t *testing.T) {
 func TestAPolicySeesAPendingDeletion(t *testing.T) {
 	w := newTables(t)
 	old, current := w.replaced()
-	keep := run.Options{Policies: []plan.Policy{{Name: "keep", CEL: `changes.all(c, c.action != "delete")`}}}
+	keep := request.Options{Policies: []plan.Policy{{Name: "keep", CEL: `changes.all(c, c.action != "delete")`}}}
 	w.do(w.app(keyedTable("b", ""), nil), run.Submission{Command: runlog.CommandDeploy, Options: keep}, runlog.ResultFailed)
 	w.wantLive(old, current)
 }
@@ -177,20 +177,20 @@ func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 func TestTheOriginalIsReusedWhenTheTemplateReturnsToIt(t *testing.T) {
 	w := newTables(t)
 	first := w.app(keyedTable("a", ""), nil)
-	w.deploy(first, run.Options{}, runlog.ResultSucceeded)
+	w.deploy(first, request.Options{}, runlog.ResultSucceeded)
 	original := w.current()
-	w.deploy(w.app(keyedTable("b", ""), object{"Fails": failsAfter("Name")}), run.Options{NoRollback: true}, runlog.ResultFailed)
+	w.deploy(w.app(keyedTable("b", ""), object{"Fails": failsAfter("Name")}), request.Options{NoRollback: true}, runlog.ResultFailed)
 	replacement := w.current()
 
 	if _, reported := w.do(first, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(reported, replacement+" would be deleted") {
 		t.Errorf("without --force-stateful-recreation the deploy says %s", reported)
 	}
-	w.wantRemovals(w.deploy(first, run.Options{}, runlog.ResultSucceeded), "delete "+replacement)
+	w.wantRemovals(w.deploy(first, request.Options{}, runlog.ResultSucceeded), "delete "+replacement)
 	w.wantLive(original)
 	if got := loadStackState(t, w.plane, "S").Resources["Name"].Properties["Value"]; got != original {
 		t.Errorf("the parameter refers to %v, want %s", got, original)
 	}
-	w.wantRemovals(w.deploy(first, run.Options{}, runlog.ResultSucceeded))
+	w.wantRemovals(w.deploy(first, request.Options{}, runlog.ResultSucceeded))
 	w.do(first, run.Submission{Command: runlog.CommandDestroy}, runlog.ResultSucceeded)
 	w.wantLive()
 }
@@ -198,7 +198,7 @@ func TestTheOriginalIsReusedWhenTheTemplateReturnsToIt(t *testing.T) {
 func TestAnOldResourceThatDoesNotFitIsNotReused(t *testing.T) {
 	w := newTables(t)
 	old, _ := w.replaced()
-	w.wantRemovals(w.deploy(w.app(keyedTable("c", ""), nil), run.Options{}, runlog.ResultSucceeded), "delete "+old)
+	w.wantRemovals(w.deploy(w.app(keyedTable("c", ""), nil), request.Options{}, runlog.ResultSucceeded), "delete "+old)
 	w.wantLive(w.current())
 }
 
@@ -206,10 +206,10 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 	for _, byCommand := range []bool{false, true} {
 		t.Run(fmt.Sprint("by command ", byCommand), func(t *testing.T) {
 			w := newTables(t)
-			w.deploy(w.app(keyedTable("a", "Retain"), nil), run.Options{}, runlog.ResultSucceeded)
+			w.deploy(w.app(keyedTable("a", "Retain"), nil), request.Options{}, runlog.ResultSucceeded)
 			original := w.current()
 			failing := w.app(keyedTable("b", "Retain"), object{"Fails": failsAfter("Name")})
-			w.deploy(failing, run.Options{NoRollback: byCommand}, runlog.ResultFailed)
+			w.deploy(failing, request.Options{NoRollback: byCommand}, runlog.ResultFailed)
 			if byCommand {
 				w.do(failing, run.Submission{Command: runlog.CommandRollback}, runlog.ResultSucceeded)
 			}
@@ -221,7 +221,7 @@ func TestARollbackRetainsTheReplacement(t *testing.T) {
 			w.wantLive(original, replacement)
 
 			// The rollback has retained the replacement table. The next deploy must reuse it instead of creating a third table.
-			w.wantRemovals(w.deploy(w.app(keyedTable("b", "Retain"), nil), run.Options{}, runlog.ResultSucceeded), "retain "+original)
+			w.wantRemovals(w.deploy(w.app(keyedTable("b", "Retain"), nil), request.Options{}, runlog.ResultSucceeded), "retain "+original)
 			w.wantLive(original, replacement)
 			if rec := loadStackState(t, w.plane, "S"); w.current() != replacement || len(rec.Orphans) != 0 {
 				t.Errorf("the table is %s, want %s, and the orphans are %v", w.current(), replacement, rec.Orphans)
@@ -247,8 +247,8 @@ func TestAPendingDeletionCanBeKept(t *testing.T) {
 				app = w.app(keyedTable("b", ""), object{"Old": keyedTable("a", "")})
 			}
 			task := &request.Task{Input: must(json.Marshal(input(old)))(t), Templates: command == tasks.Import}
-			w.do(app, run.Submission{Command: command, Options: run.Options{Task: task}}, runlog.ResultSucceeded)
-			w.wantRemovals(w.deploy(app, run.Options{}, runlog.ResultSucceeded))
+			w.do(app, run.Submission{Command: command, Options: request.Options{Task: task}}, runlog.ResultSucceeded)
+			w.wantRemovals(w.deploy(app, request.Options{}, runlog.ResultSucceeded))
 			w.wantLive(old, current)
 		})
 	}
@@ -280,9 +280,9 @@ func TestAReplacedResourceOutlivesItsImporters(t *testing.T) {
 	for _, nested := range []bool{false, true} {
 		t.Run(fmt.Sprint("nested ", nested), func(t *testing.T) {
 			w := newTables(t)
-			w.deploy(w.exportedTable("a", "arn", nested, nil), run.Options{}, runlog.ResultSucceeded)
+			w.deploy(w.exportedTable("a", "arn", nested, nil), request.Options{}, runlog.ResultSucceeded)
 			old := w.imported()
-			force := run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}}
+			force := run.Submission{Command: runlog.CommandDeploy, Options: request.Options{ForceStatefulRecreation: true}}
 			if _, reported := w.do(w.exportedTable("b", "arn", nested, object{"Fails": failsAfter("P")}), force, runlog.ResultFailed); !strings.Contains(reported, "keeps its old resources") {
 				t.Errorf("the deploy says %s", reported)
 			}
@@ -291,14 +291,14 @@ func TestAReplacedResourceOutlivesItsImporters(t *testing.T) {
 			app := w.exportedTable("b", "arn", nested, nil)
 			alone := *app
 			alone.Stacks = app.Stacks[:1]
-			w.wantRemovals(w.deploy(&alone, run.Options{}, runlog.ResultSucceeded))
+			w.wantRemovals(w.deploy(&alone, request.Options{}, runlog.ResultSucceeded))
 			if live := must(w.plane.Sandbox().List(t.Context(), sandbox.Filter{Type: tableType}))(t); w.imported() != old || len(live) != 2 {
 				t.Fatalf("the importer uses %s, want %s, and there are %d tables", w.imported(), old, len(live))
 			}
-			w.wantRemovals(w.deploy(app, run.Options{}, runlog.ResultSucceeded), "delete "+old)
+			w.wantRemovals(w.deploy(app, request.Options{}, runlog.ResultSucceeded), "delete "+old)
 			w.wantLive(w.imported())
 
-			w.deploy(w.exportedTable("c", "arn", nested, nil), run.Options{}, runlog.ResultSucceeded)
+			w.deploy(w.exportedTable("c", "arn", nested, nil), request.Options{}, runlog.ResultSucceeded)
 			w.wantLive(w.imported())
 		})
 	}
@@ -309,12 +309,12 @@ func TestAnExportIsRenamedInOneDeploy(t *testing.T) {
 		t.Run(producer, func(t *testing.T) {
 			w := newTables(t)
 			exports := func() []string { return loadStackState(t, w.plane, producer).ExportNames }
-			w.deploy(w.exportedTable("a", "before", nested, nil), run.Options{}, runlog.ResultSucceeded)
-			w.deploy(w.exportedTable("a", "after", nested, object{"Fails": failsAfter("P")}), run.Options{}, runlog.ResultFailed)
+			w.deploy(w.exportedTable("a", "before", nested, nil), request.Options{}, runlog.ResultSucceeded)
+			w.deploy(w.exportedTable("a", "after", nested, object{"Fails": failsAfter("P")}), request.Options{}, runlog.ResultFailed)
 			if got := exports(); !slices.Equal(got, []string{"after", "before"}) {
 				t.Errorf("while the importer has not moved, the exports are %q", got)
 			}
-			w.deploy(w.exportedTable("a", "after", nested, nil), run.Options{}, runlog.ResultSucceeded)
+			w.deploy(w.exportedTable("a", "after", nested, nil), request.Options{}, runlog.ResultSucceeded)
 			if got := exports(); !slices.Equal(got, []string{"after"}) {
 				t.Errorf("after the importer has moved, the exports are %q", got)
 			}
@@ -329,12 +329,12 @@ func TestAnExportMovesToAnotherStackInOneDeploy(t *testing.T) {
 			w := newTables(t)
 			plain := object{"Resources": object{"P": ssmParameterWith("x")}}
 			web := object{"Resources": object{"P": ssmParameterWith(importOf("DbHost"))}}
-			w.deploy(writeApp(t, map[string]object{"A": exporting("a"), "B": plain, "Web": web}, map[string][]string{"Web": {"A"}}), run.Options{}, runlog.ResultSucceeded)
+			w.deploy(writeApp(t, map[string]object{"A": exporting("a"), "B": plain, "Web": web}, map[string][]string{"Web": {"A"}}), request.Options{}, runlog.ResultSucceeded)
 			both := writeApp(t, map[string]object{"A": exporting("a"), "B": exporting("b"), "Web": web}, order)
 			if _, reported := w.do(both, run.Submission{Command: runlog.CommandDeploy}, runlog.ResultFailed); !strings.Contains(reported, "already exported by stack A") {
 				t.Errorf("two owners were refused with %s", reported)
 			}
-			w.deploy(writeApp(t, map[string]object{"A": plain, "B": exporting("b"), "Web": web}, order), run.Options{}, runlog.ResultSucceeded)
+			w.deploy(writeApp(t, map[string]object{"A": plain, "B": exporting("b"), "Web": web}, order), request.Options{}, runlog.ResultSucceeded)
 			if rec := loadStackState(t, w.plane, "Web"); w.imported() != "b" || rec.Imports[0].SourceStack != "B" || len(loadStackState(t, w.plane, "A").ExportNames) != 0 {
 				t.Errorf("the importer has %s from %v", w.imported(), rec.Imports)
 			}

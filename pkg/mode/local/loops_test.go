@@ -3,6 +3,7 @@ package local
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -42,7 +43,7 @@ func TestALoopIsDeployedAsIfItWereWrittenOut(t *testing.T) {
 	}
 	for _, step := range steps {
 		asm := writeApp(t, map[string]object{"Loops": loopTemplate(step.names...)}, nil)
-		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}})
+		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Options: request.Options{ForceStatefulRecreation: true}})
 		if h.Result != runlog.ResultSucceeded {
 			t.Fatalf("%s: got %s, want SUCCEEDED: %s", step.name, h.Result, describeRun(t, p, h))
 		}

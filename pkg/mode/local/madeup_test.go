@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -26,11 +26,11 @@ func splitAt(delimiter string, text any) object { return object{"Fn::Split": []a
 // deployUnchanging deploys an app twice, and checks that the second deploy changes nothing. It returns the messages of the first.
 func deployUnchanging(t *testing.T, p *Plane, asm *assembly.Assembly) string {
 	t.Helper()
-	h := deployWith(t, p, asm, run.Options{})
+	h := deployWith(t, p, asm, request.Options{})
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatal(describeRun(t, p, h))
 	}
-	again := deployWith(t, p, asm, run.Options{})
+	again := deployWith(t, p, asm, request.Options{})
 	if c := again.Counts; again.Result != runlog.ResultSucceeded || c.Created+c.Updated+c.Replaced+c.Deleted > 0 {
 		t.Errorf("the second deploy has the counts %+v: %s", c, describeRun(t, p, again))
 	}
@@ -128,7 +128,7 @@ func TestWhatTheAccountLacksIsMadeUpOnlyOnRequest(t *testing.T) {
 				"Resources":  object{"Vpc": resource("AWS::EC2::VPC", object{"CidrBlock": value})},
 			}}, nil)
 			p := openPlane(t, Options{Dir: t.TempDir()})
-			h := deployWith(t, p, app, run.Options{})
+			h := deployWith(t, p, app, request.Options{})
 			got := describeRun(t, p, h)
 			for _, d := range h.Diagnostics {
 				got += d.Next

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -43,7 +44,7 @@ func recursiveDiff(t *testing.T, p *Plane, app *assembly.Assembly, values map[st
 	t.Helper()
 	h := submit(t, p, app, run.Submission{
 		Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Parameters: given(app, values),
-		Options: run.Options{Lenient: true, Recursive: true},
+		Options: request.Options{Lenient: true, Recursive: true},
 	})
 	if h.Result != runlog.ResultSucceeded {
 		return h, nil
@@ -346,7 +347,7 @@ func TestANestedStackThatContainsItselfIsRefused(t *testing.T) {
 		"Child":  {"Resources": object{"Kid": nestedIn("Child", nil)}},
 	})
 	p := openPlane(t, Options{Dir: t.TempDir()})
-	_, err := p.Submit(context.Background(), app, app.Stacks, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Recursive: true}})
+	_, err := p.Submit(context.Background(), app, app.Stacks, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Recursive: true}})
 	if err == nil || !strings.Contains(err.Error(), "a nested stack contains itself") {
 		t.Errorf("it says %v", err)
 	}
@@ -361,7 +362,7 @@ func TestTheNumberOfNestedStacksIsLimited(t *testing.T) {
 	templates["Parent"] = object{"Resources": object{"Kid": nestedIn("L0", nil)}}
 	app := nestedApp(t, templates)
 	p := openPlane(t, Options{Dir: t.TempDir()})
-	_, err := p.Submit(context.Background(), app, app.Stacks, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Recursive: true}})
+	_, err := p.Submit(context.Background(), app, app.Stacks, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Recursive: true}})
 	if err == nil || !strings.Contains(err.Error(), "contains more than 2500") {
 		t.Errorf("it says %v", err)
 	}
@@ -400,7 +401,7 @@ func TestAPlanOfADeployLooksIntoNestedStacks(t *testing.T) {
 		"Parent": {"Resources": object{"Kid": nestedIn("Child", nil)}}, "Child": {"Resources": object{"T": topicNamed("x")}},
 	})
 	p := openPlane(t, Options{Dir: t.TempDir()})
-	h := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}})
+	h := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Lenient: true}})
 	list, err := p.PlanViews(context.Background(), h.RunID)
 	if got := brief(list); err != nil || got != "Parent: create Kid 0 same\nParent~Kid: create T 0 same\n" {
 		t.Errorf("got %q, %v; want one create in Parent and one in Parent~Kid", got, err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -90,7 +91,7 @@ func TestNestedStacksAreDeployedChangedAndDestroyed(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	for _, version := range []int{1, 1, 2, 2, 1} {
 		app := familyApp(t, version)
-		h := deployWith(t, p, app, run.Options{})
+		h := deployWith(t, p, app, request.Options{})
 		if h.Result != runlog.ResultSucceeded || len(h.Diagnostics) > 0 {
 			t.Fatalf("version %d: %s", version, describeRun(t, p, h))
 		}
@@ -136,14 +137,14 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 				p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 				version := 1
 				if !first {
-					if h := deployWith(t, p, familyApp(t, 1), run.Options{}); h.Result != runlog.ResultSucceeded {
+					if h := deployWith(t, p, familyApp(t, 1), request.Options{}); h.Result != runlog.ResultSucceeded {
 						t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
 					version = 2
 				}
 				before := familySnapshot(t, p)
 				f.once(step, provider.KindInvalid)
-				h := deployWith(t, p, familyApp(t, version), run.Options{})
+				h := deployWith(t, p, familyApp(t, version), request.Options{})
 				if h.Result != runlog.ResultFailed || f.called(step) == 0 {
 					t.Fatalf("%d calls of %s: %s", f.called(step), step, describeRun(t, p, h))
 				}
@@ -154,7 +155,7 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 					t.Errorf("it is not as before (-before +after):\n%s\n%s", d, describeRun(t, p, h))
 				}
 				f.set(nil)
-				if h := deployWith(t, p, familyApp(t, version), run.Options{}); h.Result != runlog.ResultSucceeded {
+				if h := deployWith(t, p, familyApp(t, version), request.Options{}); h.Result != runlog.ResultSucceeded {
 					t.Errorf("the next deploy: %s", describeRun(t, p, h))
 				}
 				if left := familySnapshot(t, p)["journals"].([]state.Ref); len(left) > 0 {
@@ -177,7 +178,7 @@ func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 				f := &faults{}
 				p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
 				if !first {
-					if h := deployWith(t, p, familyApp(t, 1), run.Options{}); h.Result != runlog.ResultSucceeded {
+					if h := deployWith(t, p, familyApp(t, 1), request.Options{}); h.Result != runlog.ResultSucceeded {
 						t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 					}
 				}
@@ -185,7 +186,7 @@ func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 				fails := func() {
 					t.Helper()
 					f.once(step, provider.KindInvalid)
-					if h := deployWith(t, p, familyApp(t, 2), run.Options{NoRollback: true}); h.Result != runlog.ResultFailed || f.called(step) == 0 {
+					if h := deployWith(t, p, familyApp(t, 2), request.Options{NoRollback: true}); h.Result != runlog.ResultFailed || f.called(step) == 0 {
 						t.Fatalf("%d calls of %s: %s", f.called(step), step, describeRun(t, p, h))
 					}
 					checkConsistent(t, p, "after the failure")
@@ -200,7 +201,7 @@ func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
 					t.Errorf("the rollback has not brought back what was (-before +after):\n%s", d)
 				}
 				fails()
-				if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
+				if h := deployWith(t, p, app, request.Options{}); h.Result != runlog.ResultSucceeded {
 					t.Errorf("the next deploy: %s", describeRun(t, p, h))
 				}
 				checkConsistent(t, p, "after the next deploy")
@@ -307,11 +308,11 @@ func TestUnsafeMovesBetweenAParentAndItsNestedStackAreRefused(t *testing.T) {
 					outer["Kid"] = kid
 					return nestedApp(t, map[string]object{"Parent": {"Resources": outer}, "Child": {"Resources": inner}})
 				}
-				if h := deployWith(t, p, app(up), run.Options{}); h.Result != runlog.ResultSucceeded {
+				if h := deployWith(t, p, app(up), request.Options{}); h.Result != runlog.ResultSucceeded {
 					t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 				}
 				before := liveKeys(t, p)
-				h := submit(t, p, app(!up), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: c.force}})
+				h := submit(t, p, app(!up), run.Submission{Command: runlog.CommandDeploy, Options: request.Options{ForceStatefulRecreation: c.force}})
 				if c.says == "" {
 					if h.Result != runlog.ResultSucceeded {
 						t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
@@ -333,7 +334,7 @@ func TestUnsafeMovesBetweenAParentAndItsNestedStackAreRefused(t *testing.T) {
 func TestTheDestroyOfAStackShowsWhatIsNestedInIt(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	app := familyApp(t, 1)
-	if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, app, request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 	h := submit(t, p, app, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDestroy})
@@ -360,7 +361,7 @@ func TestExportsOfNestedStacksAreKeptWhileTheyAreImported(t *testing.T) {
 	})
 	imports := nested("Consumer", object{"Resources": object{"U": topicNamed(object{"Fn::ImportValue": "shared"})}})
 	for _, app := range []*assembly.Assembly{exports, imports} {
-		if h := deployWith(t, p, app, run.Options{}); h.Result != runlog.ResultSucceeded {
+		if h := deployWith(t, p, app, request.Options{}); h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
 	}
@@ -388,7 +389,7 @@ func TestStacksThatAreNestedTooDeeplyAreRefused(t *testing.T) {
 		t.Errorf("it says %v", err)
 	}
 	templates["L7"] = templates["L8"]
-	if h := deployWith(t, p, nestedApp(t, templates), run.Options{}); h.Result != runlog.ResultSucceeded {
+	if h := deployWith(t, p, nestedApp(t, templates), request.Options{}); h.Result != runlog.ResultSucceeded {
 		t.Errorf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}
 }
@@ -405,7 +406,7 @@ func TestOutputsThatANestedStackCanNotGiveAreRefused(t *testing.T) {
 				"Outputs": object{"Hidden": object{"Value": "has ***"}},
 			},
 		})
-		h := deployWith(t, p, app, run.Options{})
+		h := deployWith(t, p, app, request.Options{})
 		if text := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(text, "Parent/Kid") || !strings.Contains(text, says) || len(liveKeys(t, p)) > 0 {
 			t.Errorf("%s: got %s, want a failure that names Parent/Kid, says %q and leaves no resources", output, text, says)
 		}

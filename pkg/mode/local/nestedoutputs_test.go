@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -36,7 +36,7 @@ func TestThePlanShowsOnlyTheReadersOfNestedOutputsThatChange(t *testing.T) {
 	}
 	p := openPlane(t, Options{Dir: t.TempDir()})
 	deploy := func(asm *assembly.Assembly) runlog.Header {
-		h := deployWith(t, p, asm, run.Options{})
+		h := deployWith(t, p, asm, request.Options{})
 		if h.Result != runlog.ResultSucceeded {
 			t.Fatal(describeRun(t, p, h))
 		}

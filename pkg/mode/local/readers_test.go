@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -17,7 +18,7 @@ func TestAResourceOutlivesItsReaderInAnotherAccount(t *testing.T) {
 	}
 	read := object{"Fn::GetStackOutput": object{"StackName": "Data", "Region": usRegion, "OutputName": "Name", "RoleArn": "arn:aws:iam::" + prodAccount + ":role/reader"}}
 	reader := stackInEnv{"Api", devAccount, euRegion, object{"Resources": object{"P": ssmParameterWith(read)}}}
-	deploy := run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}}
+	deploy := run.Submission{Command: runlog.CommandDeploy, Options: request.Options{ForceStatefulRecreation: true}}
 	a.succeed(runlog.CommandDeploy, producer("old"), reader)
 
 	// The app of these deploys lacks the reader, so only the producer's sidecar knows of it.

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -93,7 +94,7 @@ func TestTheFolderOfAnEarlierReleaseStillWorks(t *testing.T) {
 		{"an interrupted one is deployed anew", runlog.CommandDeploy, []string{"halted"}, runlog.Counts{Created: 3}},
 		{"everything is destroyed", runlog.CommandDestroy, []string{"halted", "steady", "undone", "stuck", "cut"}, runlog.Counts{Deleted: 10}},
 	} {
-		h := submit(t, p, releasedApp(t, step.stacks...), run.Submission{Command: step.command, Options: run.Options{DeleteRetained: true}})
+		h := submit(t, p, releasedApp(t, step.stacks...), run.Submission{Command: step.command, Options: request.Options{DeleteRetained: true}})
 		if h.Result != runlog.ResultSucceeded || h.Counts != step.want {
 			t.Fatalf("%s: got %+v %s; want SUCCEEDED with %+v", step.name, h.Counts, describeRun(t, p, h), step.want)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -79,7 +80,7 @@ func install(t *testing.T, p *Plane, dir, stack string, record, journal []byte) 
 }
 
 // rollBack rolls one stack back and waits for the end.
-func rollBack(t *testing.T, p *Plane, stack string, opts run.Options) runlog.Header {
+func rollBack(t *testing.T, p *Plane, stack string, opts request.Options) runlog.Header {
 	t.Helper()
 	stacks := []*assembly.Stack{{ID: stack, Name: stack, DisplayName: stack, Account: p.account, Region: p.region}}
 	runID := must(p.Submit(context.Background(), nil, stacks, run.Submission{Command: runlog.CommandRollback, Options: opts, Caller: "test"}))(t)
@@ -129,7 +130,7 @@ func checkRollback(t *testing.T, root, from, to, stack string) {
 	dir := t.TempDir()
 	p := openPlane(t, Options{Dir: dir, Account: sampleAccount, Region: sampleRegion})
 	install(t, p, dir, stack, record, journal)
-	h := rollBack(t, p, stack, run.Options{})
+	h := rollBack(t, p, stack, request.Options{})
 	if h.Result != runlog.ResultSucceeded {
 		t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 	}

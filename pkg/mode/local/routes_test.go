@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -42,7 +42,7 @@ func stateResources(t *testing.T, p *Plane, stack string) map[string]*state.Reso
 
 func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 	p := openPlane(t, Options{Dir: t.TempDir()})
-	deploy := func(text string, opts run.Options) {
+	deploy := func(text string, opts request.Options) {
 		t.Helper()
 		asm := writeApp(t, routedApp(t, text), nil)
 		if h := deployWith(t, p, asm, opts); h.Result != runlog.ResultSucceeded {
@@ -63,7 +63,7 @@ func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 		"Topic": provider.RouteSDK, "Plain": provider.RouteSDK, "Attached": provider.RouteSDK, "Policy": provider.RouteSDK, "Prod": provider.RouteSDK,
 		"Encrypted": provider.RouteCloudControl, "Group": provider.RouteCloudControl, "Third": provider.RouteCloudControl,
 	}
-	deploy("one", run.Options{})
+	deploy("one", request.Options{})
 	via(routes)
 	have := stateResources(t, p, "Routes")
 	stack, _, err := p.States().Load(t.Context(), "Routes", p.region)
@@ -86,12 +86,12 @@ func TestProviderRoutesMatchAWSAndPersist(t *testing.T) {
 	}
 
 	// Recreate the topic through Cloud Control instead of the SNS API. Later updates must keep using Cloud Control.
-	deploy("one", run.Options{RecreateVia: map[string]provider.Route{"Topic": provider.RouteCloudControl}})
+	deploy("one", request.Options{RecreateVia: map[string]provider.Route{"Topic": provider.RouteCloudControl}})
 	routes["Topic"] = provider.RouteCloudControl
 	via(routes)
-	deploy("two", run.Options{})
+	deploy("two", request.Options{})
 	via(routes)
-	deploy("two", run.Options{RecreateVia: map[string]provider.Route{"Topic": provider.RouteSDK}})
+	deploy("two", request.Options{RecreateVia: map[string]provider.Route{"Topic": provider.RouteSDK}})
 	routes["Topic"] = provider.RouteSDK
 	via(routes)
 

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -130,12 +131,12 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 			t.Errorf("%s is %s, want %s: %s", what, h.Result, want, describeRun(t, p, h))
 		}
 	}
-	deploy := func() runlog.Header { return deployWith(t, p, v1, run.Options{}) }
+	deploy := func() runlog.Header { return deployWith(t, p, v1, request.Options{}) }
 	step("the plan", runlog.ResultSucceeded, func() runlog.Header {
 		return submit(t, p, v1, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy})
 	})
 	step("the first deploy", runlog.ResultSucceeded, deploy)
-	step("the change", runlog.ResultSucceeded, func() runlog.Header { return deployWith(t, p, v2, run.Options{}) })
+	step("the change", runlog.ResultSucceeded, func() runlog.Header { return deployWith(t, p, v2, request.Options{}) })
 
 	// Simulate a service whose error message quotes the request.
 	f.set(func(s string, _ int) *provider.Error {
@@ -144,7 +145,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		}
 		return nil
 	})
-	step("a change that a service refuses", runlog.ResultFailed, func() runlog.Header { return deployWith(t, p, v3, run.Options{}) })
+	step("a change that a service refuses", runlog.ResultFailed, func() runlog.Header { return deployWith(t, p, v3, request.Options{}) })
 	f.set(nil)
 
 	// Each of these invalid values causes an error, either during planning or in the sandbox. No error may quote the value.
@@ -169,16 +170,16 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		template := markedTemplate(3)
 		spoil(template["Resources"].(object))
 		bad := writeApp(t, map[string]object{"Marked": template}, nil)
-		step(what, runlog.ResultFailed, func() runlog.Header { return deployWith(t, p, bad, run.Options{}) })
+		step(what, runlog.ResultFailed, func() runlog.Header { return deployWith(t, p, bad, request.Options{}) })
 	}
 	short := markedTemplate(3)
 	short["Parameters"].(object)["Plain"].(object)["MaxLength"] = 3
 	step("a parameter that is too long", runlog.ResultFailed, func() runlog.Header {
-		return deployWith(t, p, writeApp(t, map[string]object{"Marked": short}, nil), run.Options{})
+		return deployWith(t, p, writeApp(t, map[string]object{"Marked": short}, nil), request.Options{})
 	})
 	step("the way back", runlog.ResultSucceeded, deploy)
 	step("the destroy", runlog.ResultSucceeded, func() runlog.Header {
-		return submit(t, p, v1, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true}})
+		return submit(t, p, v1, run.Submission{Command: runlog.CommandDestroy, Options: request.Options{DeleteRetained: true}})
 	})
 
 	for i, text := range texts {

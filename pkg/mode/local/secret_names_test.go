@@ -35,7 +35,7 @@ type namedSecrets struct {
 	*testing.T
 	plane   *Plane
 	stack   string
-	options run.Options
+	options request.Options
 }
 
 func newNamedSecrets(t *testing.T, stack string) *namedSecrets {
@@ -186,7 +186,7 @@ func TestAStackThatAnImportCreatesIsANewStack(t *testing.T) {
 	app := s.app(object{"Resources": object{"Queue": queue}})
 	task := func(command runlog.Command, input any) {
 		t.Helper()
-		options := run.Options{Task: &request.Task{Input: must(json.Marshal(input))(t), Templates: command == tasks.Import}}
+		options := request.Options{Task: &request.Task{Input: must(json.Marshal(input))(t), Templates: command == tasks.Import}}
 		if h := submit(t, s.plane, app, run.Submission{Command: command, Options: options}); h.Result != runlog.ResultSucceeded {
 			t.Fatal(describeRun(t, s.plane, h))
 		}

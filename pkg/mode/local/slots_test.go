@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -371,11 +372,11 @@ func TestARollbackLeavesARuleThatAnotherStackHasComeToShare(t *testing.T) {
 	rule := ingressOn(importedTarget, "tcp", 443)
 	a.deploy(a.app(map[string]object{"Base": {"Target": plainGroup}, "One": {}}), runlog.ResultSucceeded)
 	failing := a.app(map[string]object{"One": {"A": rule, "Fails": with(topicNamed("x"), "DependsOn", "A")}})
-	if h := deployWith(t, a.Plane, failing, run.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
+	if h := deployWith(t, a.Plane, failing, request.Options{NoRollback: true}); h.Result != runlog.ResultFailed {
 		t.Fatalf("got %s, want FAILED: %v", h.Result, describeRun(t, a.Plane, h))
 	}
 	a.deploy(a.app(map[string]object{"Two": {"B": rule}}), runlog.ResultSucceeded)
-	if h := rollBack(t, a.Plane, "One", run.Options{}); h.Result != runlog.ResultSucceeded || stateResources(t, a.Plane, "One")["A"] != nil {
+	if h := rollBack(t, a.Plane, "One", request.Options{}); h.Result != runlog.ResultSucceeded || stateResources(t, a.Plane, "One")["A"] != nil {
 		t.Fatalf("got %v, want a successful rollback that removes A", describeRun(t, a.Plane, h))
 	}
 	a.has(ingressType, "Port:443")

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -16,10 +17,10 @@ func TestADestroyLeavesTheFinalSnapshotsThatPoliciesAskFor(t *testing.T) {
 			"Type": "AWS::RDS::DBInstance", "DeletionPolicy": "Snapshot",
 			"Properties": object{"DBInstanceClass": "db.t4g.micro", "Engine": "postgres", "AllocatedStorage": "20"},
 		}}}}, nil)
-		if h := deployWith(t, p, asm, run.Options{}); h.Result != runlog.ResultSucceeded {
+		if h := deployWith(t, p, asm, request.Options{}); h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}
-		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{SkipFinalSnapshot: skip}})
+		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: request.Options{SkipFinalSnapshot: skip}})
 		if h.Result != runlog.ResultSucceeded {
 			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, describeRun(t, p, h))
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -16,16 +17,16 @@ func TestStackConcurrencyIsLimited(t *testing.T) {
 		}
 		return object{"Resources": resources}
 	}
-	bySize := run.Options{MoreSmallStacks: true}
+	bySize := request.Options{MoreSmallStacks: true}
 	for name, c := range map[string]struct {
-		options run.Options
+		options request.Options
 		// sizes are those of the first stacks. The others have one resource.
 		sizes        []int
 		stacks, most int
 	}{
-		"a zero means four":                       {run.Options{}, nil, 7, 4},
-		"a low number is exact":                   {run.Options{Stacks: 2, MoreSmallStacks: true}, nil, 7, 2},
-		"a high number is exact":                  {run.Options{Stacks: 7, Concurrency: 2}, nil, 7, 7},
+		"a zero means four":                       {request.Options{}, nil, 7, 4},
+		"a low number is exact":                   {request.Options{Stacks: 2, MoreSmallStacks: true}, nil, 7, 2},
+		"a high number is exact":                  {request.Options{Stacks: 7, Concurrency: 2}, nil, 7, 7},
 		"sixteen small stacks run at once":        {bySize, nil, 18, 16},
 		"the fifth stack waits beside large ones": {bySize, []int{157}, 5, 4},
 	} {

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -196,7 +197,7 @@ func (trip *templateTrip) deployAndDestroy(want int) string {
 		if asm == nil {
 			continue
 		}
-		h = submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: run.Options{DeleteRetained: true, RemoveProtection: true}})
+		h = submit(t, p, asm, run.Submission{Command: runlog.CommandDestroy, Options: request.Options{DeleteRetained: true, RemoveProtection: true}})
 		if h.Result != runlog.ResultSucceeded {
 			return "deployed, not destroyed: " + oneLine(describeRun(t, p, h))
 		}

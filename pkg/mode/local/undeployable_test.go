@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -54,7 +55,7 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 			asm := writeApp(t, map[string]object{stack: template}, nil)
 			p := openPlane(t, Options{Dir: t.TempDir()})
 			for _, sub := range []run.Submission{
-				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}},
+				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: request.Options{Lenient: true}},
 				{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}, {Command: runlog.CommandDeploy},
 			} {
 				h := submit(t, p, asm, sub)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -41,7 +42,7 @@ func TestTheLevelsStopTheUpgradesThatLoseAResource(t *testing.T) {
 	if len(upgrades) == 0 {
 		t.Fatal("the corpus has no upgrades")
 	}
-	options := run.Options{SkipAssets: true, ForceStatefulRecreation: true, Replace: true, AllowHandlerChange: true}
+	options := request.Options{SkipAssets: true, ForceStatefulRecreation: true, Replace: true, AllowHandlerChange: true}
 	for _, upgrade := range sample.Of(t, upgrades) {
 		t.Run(upgrade.Name(), func(t *testing.T) {
 			first := filepath.Join(folder, upgrade.Name(), "before")

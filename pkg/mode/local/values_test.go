@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -56,7 +57,7 @@ func (a *slotAccount) refuses(app *assembly.Assembly, sub run.Submission, messag
 	a.wrote()
 }
 
-func (a *slotAccount) succeeds(app *assembly.Assembly, options run.Options) {
+func (a *slotAccount) succeeds(app *assembly.Assembly, options request.Options) {
 	a.t.Helper()
 	a.writes = nil
 	if h := submit(a.t, a.Plane, app, run.Submission{Command: runlog.CommandDeploy, Options: options}); h.Result != runlog.ResultSucceeded {
@@ -110,7 +111,7 @@ func TestAPolicySeesBooleansAndTheValuesOfParameters(t *testing.T) {
 	}
 	deploy := func(encrypted string) {
 		queue := resource("AWS::SQS::Queue", object{"QueueName": name, "SqsManagedSseEnabled": encrypted, "DelaySeconds": "5"})
-		a.succeeds(a.app(map[string]object{"App": {"Queue": queue}}), run.Options{Policies: []plan.Policy{{Name: "any"}}})
+		a.succeeds(a.app(map[string]object{"App": {"Queue": queue}}), request.Options{Policies: []plan.Policy{{Name: "any"}}})
 	}
 
 	deploy("True")
@@ -213,7 +214,7 @@ func TestIdenticalRulesShareASlotAlthoughAParameterNamesOnePeer(t *testing.T) {
 	a.checkNoChanges(second)
 }
 
-var preview = run.Options{Group: stackgroup.Spec{Name: "pr", Preview: true, Seconds: 3600}}
+var preview = request.Options{Group: stackgroup.Spec{Name: "pr", Preview: true, Seconds: 3600}}
 
 func TestAPreviewRefusesASlotWhoseTargetIsHidden(t *testing.T) {
 	a := newSlotAccount(t)
@@ -251,7 +252,7 @@ func TestANameFromAParameterIsCheckedAndImported(t *testing.T) {
 	app := a.app(map[string]object{"App": {"Queue": retained(a.publish("Name", "orders"))}})
 
 	a.refuses(app, run.Submission{}, "the name orders is taken")
-	a.succeeds(app, run.Options{ImportExisting: true})
+	a.succeeds(app, request.Options{ImportExisting: true})
 	a.wrote()
 	a.checkNoChanges(app)
 }
@@ -389,7 +390,7 @@ func TestARolledBackReplacementStillKnowsItsNoEchoValues(t *testing.T) {
 	a.deploy(before, runlog.ResultSucceeded)
 
 	failing := withNoEcho(t, "administrator", object{"Db": database("second"), "Fails": with(topicNamed("x"), "DependsOn", "Db")})
-	submit(t, a.Plane, failing, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}})
+	submit(t, a.Plane, failing, run.Submission{Command: runlog.CommandDeploy, Options: request.Options{ForceStatefulRecreation: true}})
 	a.wrote("create Db", "create Db", "delete Db")
 
 	a.checkNoChanges(before)

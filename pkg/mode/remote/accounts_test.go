@@ -83,7 +83,7 @@ func (w *world) wantValue(who team, stack, want string) {
 }
 
 func taskOf(command runlog.Command, input string) run.Submission {
-	return run.Submission{Command: command, Options: run.Options{Task: &request.Task{Input: json.RawMessage(input)}}}
+	return run.Submission{Command: command, Options: request.Options{Task: &request.Task{Input: json.RawMessage(input)}}}
 }
 
 func TestACallerOfOneAccountNeitherSeesNorChangesAnother(t *testing.T) {

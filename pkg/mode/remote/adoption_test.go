@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -19,7 +18,7 @@ func TestResourcesChangeOwnersThroughTheControlPlane(t *testing.T) {
 		asm := w.synthesized(app)
 		sub := secretValue(command, "")
 		if asked != nil {
-			sub.Options = run.Options{SkipAssets: true, Task: &request.Task{Input: toJSON(t, asked), Templates: true}}
+			sub.Options = request.Options{SkipAssets: true, Task: &request.Task{Input: toJSON(t, asked), Templates: true}}
 		}
 		id, err := p.Submit(w.ctx, asm, asm.Stacks, sub)
 		if err != nil {

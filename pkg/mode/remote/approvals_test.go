@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -33,16 +34,16 @@ func keyOfFile(name string) string { return fmt.Sprintf("%x.sh", sha256.Sum256([
 func TestADeployThatMayPublishAnAssetNeedsItsApproval(t *testing.T) {
 	for name, test := range map[string]struct {
 		files   []string
-		options run.Options
+		options request.Options
 		waits   bool
 	}{
 		"the assets are those of the state": {files: []string{"used"}},
 		"no resource shows the new asset":   {files: []string{"used", "new"}, waits: true},
-		"publish-assets":                    {files: []string{"used"}, options: run.Options{AssetsOnly: true}, waits: true},
+		"publish-assets":                    {files: []string{"used"}, options: request.Options{AssetsOnly: true}, waits: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			deploy := func(files map[string]string, o run.Options) runlog.Header {
+			deploy := func(files map[string]string, o request.Options) runlog.Header {
 				caller := w.as(ann)
 				caller.Start = withoutWait{w}
 				asm := w.synthesized(files)
@@ -58,7 +59,7 @@ func TestADeployThatMayPublishAnAssetNeedsItsApproval(t *testing.T) {
 				return runlog.Header{}
 			}
 			w.policy(policyOf(`{"principals": ["*"], "stacks": ["*"]}`))
-			if h := deploy(appWithFiles("used"), run.Options{}); h.Result != runlog.ResultSucceeded {
+			if h := deploy(appWithFiles("used"), request.Options{}); h.Result != runlog.ResultSucceeded {
 				t.Fatalf("the first deploy has ended as %q: %v", h.Result, h.Diagnostics)
 			}
 			w.policy(policyOf(`{"principals": ["*"], "stacks": ["*"], "approval": {"by": ["AROAOPS:*"]}}`))

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
@@ -168,7 +169,7 @@ func TestAnEmptyDirectoryIsPublishedAsAnEmptyArchive(t *testing.T) {
 func TestAnAssetThatHasDisappearedStopsTheDeployBeforeAnyChange(t *testing.T) {
 	w := newWorld(t)
 	asm := w.synthesized(largeApp("one"))
-	publish := run.Submission{Command: runlog.CommandDeploy, Options: run.Options{AssetsOnly: true}}
+	publish := run.Submission{Command: runlog.CommandDeploy, Options: request.Options{AssetsOnly: true}}
 	w.expect(w.as(ann), asm, publish, cost{1, askedAndDeploys})
 
 	me := w.as(bob)
@@ -241,7 +242,7 @@ func (w *world) submitSources(who string, asm *assembly.Assembly, separate map[s
 	s.Stacks = []admission.Stack{{ID: "web"}}
 	key := admission.SubmissionKey(who, s.RunID)
 	w.bucket.Store(key, toJSON(w, s))
-	w.startUpload(run.UploadExecution{RunID: s.RunID, Command: s.Command, Upload: run.UploadRef{Key: key}})
+	w.startUpload(execution.Upload{RunID: s.RunID, Command: s.Command, Upload: execution.UploadRef{Key: key}})
 	return s.RunID
 }
 
@@ -286,7 +287,7 @@ type afterAdmission struct {
 	then func()
 }
 
-func (a afterAdmission) Request(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (run.Request, error) {
+func (a afterAdmission) Request(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (request.Request, error) {
 	defer a.then()
 	return a.Admission.Request(ctx, runID, command, ref)
 }

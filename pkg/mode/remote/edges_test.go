@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -47,7 +47,7 @@ func TestAnExecutionThatIsNotTheRunsOwnIsRefused(t *testing.T) {
 	w := newWorld(t)
 	id := run.NewRunID(time.Now())
 	good := run.PlannerInput{
-		Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &run.UploadRef{Key: "inbox/web/app.zip"},
+		Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &execution.UploadRef{Key: "inbox/web/app.zip"},
 		Execution: execution.Name("deployment", runlog.CommandDeploy, id),
 	}
 	for name, change := range map[string]func(*run.PlannerInput){
@@ -76,7 +76,7 @@ func TestTheConsoleLinkDependsOnThePartition(t *testing.T) {
 		"aws-us-gov": "https://eu-west-1.console.amazonaws-us-gov.com/states/home?region=eu-west-1#/v2/executions/details/arn:aws-us-gov:states:eu-west-1:111122223333:execution:slipway-run:deployment-deploy-x",
 		"aws-iso":    "",
 	} {
-		d := controlplane.Descriptor{
+		d := descriptor.Descriptor{
 			StateMachine: "arn:" + partition + ":states:eu-west-1:111122223333:stateMachine:slipway-run", Region: "eu-west-1", Account: "111122223333",
 			UploadsBucket: "uploads", Table: "slipway",
 		}

@@ -33,6 +33,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -357,9 +358,9 @@ func TestImagesArePublishedOnTheirOwnAndLeftOut(t *testing.T) {
 	me := w.as(ann)
 	me.Images = &image.Builder{Command: "no-such-builder", TempDir: t.TempDir()}
 	for _, c := range []struct {
-		options run.Options
+		options request.Options
 		records int
-	}{{run.Options{AssetsOnly: true}, 0}, {run.Options{SkipAssets: true}, 1}} {
+	}{{request.Options{AssetsOnly: true}, 0}, {request.Options{SkipAssets: true}, 1}} {
 		if c.options.SkipAssets {
 			w.forbidUploads()
 		}

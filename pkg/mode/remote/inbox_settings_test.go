@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/appsettings"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -30,7 +30,7 @@ func TestAnInboxUsesTheSettingsAndTheCommitOfTheSynthesis(t *testing.T) {
 			w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["web-*"]}]}`)
 			files := webApp()
 			asm := w.synthesized(files)
-			if err := appsettings.Write(asm, run.Options{Tags: map[string]string{"team-tag": "shop"}, StackNameTag: "name-tag"}, commit, claimedSource); err != nil {
+			if err := appsettings.Write(asm, request.Options{Tags: map[string]string{"team-tag": "shop"}, StackNameTag: "name-tag"}, commit, claimedSource); err != nil {
 				t.Fatal(err)
 			}
 			written, err := os.ReadFile(filepath.Join(asm.Dir, appsettings.FileName))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
@@ -26,24 +27,24 @@ import (
 
 // inboxExecution puts an archive into an inbox, an S3 prefix where each upload starts a deploy. It returns the input of the execution that
 // the upload should start.
-func inboxExecution(w *world, name, file string, body []byte) run.UploadExecution {
+func inboxExecution(w *world, name, file string, body []byte) execution.Upload {
 	w.Helper()
 	key := "inbox/" + name + "/" + file
-	return storeInboxNotice(w, run.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
+	return storeInboxNotice(w, execution.UploadRef{Key: key, Version: w.bucket.Store(key, body)})
 }
 
 // storeInboxNotice simulates the trigger that reacts to an upload to an inbox (an S3 prefix where each upload starts a deploy). It stores
 // the trigger's record of the upload, and returns the input of the execution to start.
-func storeInboxNotice(w *world, ref run.UploadRef) run.UploadExecution {
+func storeInboxNotice(w *world, ref execution.UploadRef) execution.Upload {
 	w.Helper()
-	x := run.UploadExecution{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
+	x := execution.Upload{RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Upload: ref}
 	if err := inboxnotice.Write(w.ctx, w.plane.Engine.Objects, inboxnotice.Notice{Execution: x}); err != nil {
 		w.Fatal(err)
 	}
 	return x
 }
 
-func (w *world) startUpload(x run.UploadExecution) {
+func (w *world) startUpload(x execution.Upload) {
 	w.Helper()
 	input, err := x.Input()
 	if err != nil {
@@ -206,7 +207,7 @@ func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {
 		t.Errorf("records were written: %v", left)
 	}
 	// An object directly under inbox/ belongs to no inbox.
-	x := storeInboxNotice(w, run.UploadRef{Key: "inbox/app.zip"})
+	x := storeInboxNotice(w, execution.UploadRef{Key: "inbox/app.zip"})
 	w.startUpload(x)
 	w.failed(x.RunID, "has no known owner")
 }

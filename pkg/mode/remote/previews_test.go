@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -37,7 +38,7 @@ func (w *world) inGroup(who string, command runlog.Command, group stackgroup.Spe
 		"t.json":        `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}}}`,
 	})
 	caller := w.as(who)
-	id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: command, Options: run.Options{Group: group}})
+	id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: command, Options: request.Options{Group: group}})
 	var h runlog.Header
 	if err == nil {
 		h = w.header(id)

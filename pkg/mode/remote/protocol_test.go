@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -19,7 +20,7 @@ func (w *world) submitWithProtocol(protocol int, command runlog.Command) string 
 	s.Protocol = protocol
 	s.Stacks = []admission.Stack{{ID: "web", Name: "web-app"}}
 
-	x := run.UploadExecution{RunID: s.RunID, Command: command, Upload: run.UploadRef{Key: admission.SubmissionKey(ann, s.RunID)}}
+	x := execution.Upload{RunID: s.RunID, Command: command, Upload: execution.UploadRef{Key: admission.SubmissionKey(ann, s.RunID)}}
 	w.bucket.Store(x.Upload.Key, toJSON(w, s))
 	input, err := x.Input()
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -33,8 +34,8 @@ const (
 )
 
 var (
-	onlyPublish = run.Submission{Command: runlog.CommandDeploy, Options: run.Options{AssetsOnly: true}}
-	skipAssets  = run.Submission{Command: runlog.CommandDeploy, Options: run.Options{SkipAssets: true}}
+	onlyPublish = run.Submission{Command: runlog.CommandDeploy, Options: request.Options{AssetsOnly: true}}
+	skipAssets  = run.Submission{Command: runlog.CommandDeploy, Options: request.Options{SkipAssets: true}}
 )
 
 // digestBucket is a local bucket that has the digests and the conditional writes of S3.

@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -305,7 +306,7 @@ func (p *Plane) putSubmission(ctx context.Context, s admission.Submission) error
 // control plane has created a run for the request. subject is the stack after which the execution is named, or "".
 func (p *Plane) admit(ctx context.Context, s admission.Submission, subject string) error {
 	key := admission.SubmissionKey(p.Who, s.RunID)
-	x := run.UploadExecution{RunID: s.RunID, Command: s.Command, Upload: run.UploadRef{Key: key}, Subject: subject}
+	x := execution.Upload{RunID: s.RunID, Command: s.Command, Upload: execution.UploadRef{Key: key}, Subject: subject}
 	p.started.Store(s.RunID, x.Name())
 	input, err := x.Input()
 	if err != nil {

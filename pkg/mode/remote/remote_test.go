@@ -13,7 +13,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -168,7 +171,7 @@ func TestARollbackIsRequestedByStackName(t *testing.T) {
 		"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "one-name"}},
 		"Second": {"Type": "AWS::SQS::Queue", "DependsOn": "First", "Properties": {"QueueName": "one-name"}}}}`
 	asm := w.synthesized(files)
-	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true, DisableValidation: true}})
+	id, err := p.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoRollback: true, DisableValidation: true}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,7 +207,7 @@ func TestThePolicyRefusesWithAReason(t *testing.T) {
 	}{
 		{mallory, run.Submission{Command: runlog.CommandDeploy}, "no rule of this control plane's policy is for " + mallory},
 		{ann, run.Submission{Command: runlog.CommandDestroy}, "allows destroy"},
-		{ann, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{Replace: true}}, "option replace"},
+		{ann, run.Submission{Command: runlog.CommandDeploy, Options: request.Options{Replace: true}}, "option replace"},
 	} {
 		id, err := w.as(tt.who).Submit(w.ctx, asm, asm.Stacks, tt.sub)
 		if err != nil {
@@ -236,7 +239,7 @@ func TestAnUploadOfSomebodyElseIsNotARun(t *testing.T) {
 	before := w.header(theirs)
 	start := func(id string, command runlog.Command, key string) {
 		t.Helper()
-		x := run.UploadExecution{RunID: id, Command: command, Upload: run.UploadRef{Key: key}}
+		x := execution.Upload{RunID: id, Command: command, Upload: execution.UploadRef{Key: key}}
 		input, err := x.Input()
 		if err != nil {
 			t.Fatal(err)
@@ -275,9 +278,9 @@ func TestARunIsAdmittedOnce(t *testing.T) {
 	// Overwrite the uploaded request, and then repeat the step that admits it. The step must report that it is already done.
 	key := admission.SubmissionKey(ann, id)
 	w.bucket.Store(key, []byte(`{}`))
-	step, err := w.plane.Engine.Admit(w.ctx, run.PlannerInput{Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &run.UploadRef{Key: key}, Execution: first.Execution})
-	if err != nil || step.Kind != run.StepDone {
-		t.Errorf("got %+v, %v; want %s", step, err, run.StepDone)
+	current, err := w.plane.Engine.Admit(w.ctx, run.PlannerInput{Action: run.ActionAdmit, RunID: id, Command: runlog.CommandDeploy, Upload: &execution.UploadRef{Key: key}, Execution: first.Execution})
+	if err != nil || current.Kind != step.Done {
+		t.Errorf("got %+v, %v; want %s", current, err, step.Done)
 	}
 	if again := w.header(id); again.Version != first.Version {
 		t.Errorf("the header was written again: %+v", again)
@@ -345,7 +348,7 @@ func TestBadUploadsFailWithAReason(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.bucket.Store(admission.SubmissionKey(ann, s.RunID), body)
-		x := run.UploadExecution{RunID: s.RunID, Command: runlog.CommandDeploy, Upload: run.UploadRef{Key: admission.SubmissionKey(ann, s.RunID)}}
+		x := execution.Upload{RunID: s.RunID, Command: runlog.CommandDeploy, Upload: execution.UploadRef{Key: admission.SubmissionKey(ann, s.RunID)}}
 		input, err := x.Input()
 		if err != nil {
 			t.Fatal(err)
@@ -440,7 +443,7 @@ func TestCancel(t *testing.T) {
 	}
 	w.policy(`{"version": 1, "rules": [{"principals": ["` + mallory + `"], "stacks": ["other"]}, {"principals": ["` + ann + `"], "stacks": ["web-app"]}]}`)
 	// This run has not started yet.
-	fresh := run.Request{Version: run.RequestVersion, RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Stacks: []run.StackRequest{{
+	fresh := request.Request{Version: request.Version, RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Stacks: []request.Stack{{
 		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion, Name: "web-app"},
 	}}}
 	if _, err := w.plane.Engine.Submit(w.ctx, fresh); err != nil {

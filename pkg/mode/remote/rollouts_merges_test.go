@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
@@ -169,10 +170,10 @@ func (m *merge) advance() {
 // finishes executes a run, unless the run has to wait.
 func (m *merge) finishes(l launch) bool {
 	m.Helper()
-	step := m.opens(l.Execution, l.RunID)
+	current := m.opens(l.Execution, l.RunID)
 	h, err := m.plane.Log().Header(m.ctx, l.RunID)
 	m.must(err)
-	if step.Kind == run.StepWait && h.Status == runlog.StatusNew {
+	if current.Kind == step.Wait && h.Status == runlog.StatusNew {
 		m.waiting.Store(l.Execution, true)
 		return false
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/rollouthost"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -287,8 +288,8 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	s.execute(s.nextRun()) // the step's plan
 	var next struct{ Execution, RunID string }
 	next.Execution, next.RunID = s.nextRun()
-	if step := s.opens(next.Execution, next.RunID); step.Kind != run.StepWait {
-		t.Fatalf("the run goes on with %s", step.Kind)
+	if current := s.opens(next.Execution, next.RunID); current.Kind != step.Wait {
+		t.Fatalf("the run goes on with %s", current.Kind)
 	}
 	waitOfRollout := func() *eventlog.RunWait {
 		log := eventlog.Log{Store: s.as(ann).Log()}
@@ -318,7 +319,7 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 }
 
 // opens makes the first invocation of a run's execution, which ends before a wave or a wait.
-func (s *staging) opens(execution, runID string) (step run.Step) {
+func (s *staging) opens(execution, runID string) (step step.Step) {
 	s.Helper()
 	in := run.PlannerInput{Action: run.ActionOpen, RunID: runID, Execution: execution, Proceed: true}
 	response, err := s.plane.Engine.HandlePlanner(s.ctx, toJSON(s, in))

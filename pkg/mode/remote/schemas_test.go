@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -105,7 +106,7 @@ func liveWithAdditions(w *agedWorld) {
 	w.run(deployment, w.failing(w.app(w.using(w.a), true)), runlog.ResultFailed)
 	w.wantLive("after the automatic rollback", w.b)
 	// Only the journal has the property now.
-	w.run(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}}, w.failing(w.app(w.base, true)), runlog.ResultFailed)
+	w.run(run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoRollback: true}}, w.failing(w.app(w.base, true)), runlog.ResultFailed)
 	w.wantLive("after its removal", nil)
 	w.do(runlog.CommandRollback)
 	w.wantLive("after the rollback", w.b)
@@ -227,7 +228,7 @@ func TestTheSandboxAssumesWhatANewerCDKWrites(t *testing.T) {
 				t.Errorf("the change is %+v", c)
 			}
 			w.deploy(w.app(w.using(w.b), true))
-			w.run(run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}}, w.failing(w.app(w.using(w.a), true)), runlog.ResultFailed)
+			w.run(run.Submission{Command: runlog.CommandDeploy, Options: request.Options{NoRollback: true}}, w.failing(w.app(w.using(w.a), true)), runlog.ResultFailed)
 			w.do(runlog.CommandRollback)
 			w.wantLive("after the rollback", w.b)
 			if found := w.drifted(); len(found) > 0 {

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -114,7 +115,7 @@ func (w *world) as(who string) *remote.Plane {
 
 func (w *world) policy(text string) {
 	w.Helper()
-	if _, err := w.plane.Engine.Objects.Put(w.ctx, admission.PolicyKey, []byte(text), objectstore.Condition{}); err != nil {
+	if _, err := w.plane.Engine.Objects.Put(w.ctx, layout.PolicyKey, []byte(text), objectstore.Condition{}); err != nil {
 		w.Fatal(err)
 	}
 }

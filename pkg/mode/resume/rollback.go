@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -21,7 +22,7 @@ func (c *Command) RollBack(ctx context.Context, last runlog.Header) (stacks []*a
 		return nil, nil
 	}
 	was := c.Submission.Options
-	sub := run.Submission{Command: runlog.CommandRollback, Caller: c.Submission.Caller, SourceURL: c.Submission.SourceURL, Options: run.Options{
+	sub := run.Submission{Command: runlog.CommandRollback, Caller: c.Submission.Caller, SourceURL: c.Submission.SourceURL, Options: request.Options{
 		Concurrency: was.Concurrency, SkipFinalSnapshot: was.SkipFinalSnapshot, StateAccount: was.StateAccount,
 	}}
 	for _, h := range append([]runlog.Header{last}, c.interrupted...) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -22,7 +22,7 @@ type PendingSearch struct {
 // NewPendingSearch returns the search for a deploy of some stacks. home has the account and the region of environment-agnostic stacks.
 func NewPendingSearch(entries []moves.Entry, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) PendingSearch {
 	place := func(s *assembly.Stack) runlog.StackRef {
-		return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
+		return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: partition.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 	}
 	selected := map[runlog.StackRef]bool{}
 	for _, s := range stacks {

@@ -140,7 +140,7 @@ func (d *differ) visit(r *template.Resource) {
 		change.Changes = d.additions(r, desired)
 		d.showSSMValuesOfNew(&change)
 		d.pending(id, created)
-	case was.ResourceType != r.Type && template.IsCustomResource(was.ResourceType) && template.IsCustomResource(r.Type):
+	case was.ResourceType != r.Type && resourcetype.IsCustom(was.ResourceType) && resourcetype.IsCustom(r.Type):
 		d.compare(&change, r, was, desired)
 		change.Action = ActionUpdate
 		change.Speculative = false

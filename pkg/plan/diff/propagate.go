@@ -14,7 +14,7 @@ import (
 // handler or a nested stack decides those values
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-responses.html).
 func anythingMayChange(typ string) bool {
-	return template.IsCustomResource(typ) || resourcetype.IsStack(typ)
+	return resourcetype.IsCustom(typ) || resourcetype.IsStack(typ)
 }
 
 // referencesTo returns the references to a resource in other resources and in the values of outputs.

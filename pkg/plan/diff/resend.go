@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // Resend describes what a deploy does for a resource that refers to a recreated one, although the reference keeps its value. The deploy
@@ -32,7 +31,7 @@ type recreation struct {
 // followRecreated plans the update of a resource that refers to a recreated one. A custom resource gets no request for that reason.
 func (d *differ) followRecreated(c *Change, was *state.Resource) {
 	id := c.LogicalID
-	if template.IsCustomResource(c.Type) || (c.Action == ActionReplace && !c.Speculative) {
+	if resourcetype.IsCustom(c.Type) || (c.Action == ActionReplace && !c.Speculative) {
 		return
 	}
 	var found Resend

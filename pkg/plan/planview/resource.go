@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // These are the words for what happens to a resource. Retain, Import, Move and Record change only the state.
@@ -370,7 +369,7 @@ func (d describer) notes(c diff.Change) (notes []string) {
 	if c.Leftover != "" {
 		add("no longer in use: " + physical(c.Leftover))
 	}
-	if c.MayReplace && template.IsCustomResource(c.Type) {
+	if c.MayReplace && resourcetype.IsCustom(c.Type) {
 		add("may replace: its handler decides")
 	} else if c.MayReplace {
 		add("may replace: the deploy decides")

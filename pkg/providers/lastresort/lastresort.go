@@ -21,6 +21,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
 )
 
@@ -129,7 +130,7 @@ func (p Provider) step(ctx context.Context, req provider.Request, at position) (
 // stackName returns a name for the resource's dedicated CloudFormation stack. The name is derived from the user's stack name, the logical
 // ID and a hash of the key arguments, so different keys give different names.
 func stackName(req provider.Request, key ...string) string {
-	rule := provider.NameRule{Prefix: ownstack.Prefix, MaxLen: 128}
+	rule := resourcetype.NameRule{Prefix: ownstack.Prefix, MaxLen: 128}
 	return provider.StableName(rule, req.Stack, req.LogicalID, hash(key...), nil)
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
@@ -26,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	objects "github.com/slipway-cdk/slipway/pkg/store/objectstore/sqlitestore"
@@ -126,7 +128,7 @@ type stackState struct {
 // deploy runs a deploy to completion and returns the state.
 func (e *engine) deploy(t *testing.T, stack string, template map[string]any) (stackState, error) {
 	t.Helper()
-	key := run.TemplateKey(fmt.Sprint(time.Now().UnixNano()))
+	key := layout.Template.Key(fmt.Sprint(time.Now().UnixNano()))
 	if _, err := e.Objects.Put(t.Context(), key, []byte(text(template)), objectstore.Condition{IfNoneMatch: true}); err != nil {
 		return stackState{}, err
 	}
@@ -157,10 +159,10 @@ func (e *engine) runCommand(t *testing.T, command runlog.Command, stack, templat
 	ctx := t.Context()
 	now := time.Now().UTC()
 	ref := runlog.StackRef{Account: e.account, Region: region, Name: stack}
-	h, err := e.Submit(ctx, run.Request{
-		Version: run.RequestVersion, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
-		Options: run.Options{ForceStatefulRecreation: true}, // The test's resources hold no data, so replacing them is safe.
-		Stacks:  []run.StackRequest{{StackRef: ref, DisplayName: stack, TemplateKey: templateKey}},
+	h, err := e.Submit(ctx, request.Request{
+		Version: request.Version, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
+		Options: request.Options{ForceStatefulRecreation: true}, // The test's resources hold no data, so replacing them is safe.
+		Stacks:  []request.Stack{{StackRef: ref, DisplayName: stack, TemplateKey: templateKey}},
 	})
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
@@ -196,7 +197,7 @@ func (s *Stack) withholdValues() {
 
 // visible returns a stack if the caller may see it, and otherwise nil.
 func (r Reader) visible(account, region, name string) *runlog.StackRef {
-	if ref := (runlog.StackRef{Account: account, Region: state.Region(region), Name: name}); r.rights(ref).Names {
+	if ref := (runlog.StackRef{Account: account, Region: partition.Region(region), Name: name}); r.rights(ref).Names {
 		return &ref
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -155,7 +156,7 @@ func (r Reader) rights(ref runlog.StackRef) Rights {
 	if r.Access == nil {
 		return Rights{Names: true, Values: true}
 	}
-	ref.Name, ref.Region = state.OutermostStack(ref.Name), state.Region(ref.Region)
+	ref.Name, ref.Region = state.OutermostStack(ref.Name), partition.Region(ref.Region)
 	return r.Access(ref)
 }
 

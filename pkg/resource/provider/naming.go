@@ -12,13 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
-// NameRule says how to generate the physical name of a resource whose template has no custom name.
-// Its fields are Property, MaxLen, Lower, Letter, Prefix, FifoProperty, Reserved and Unless.
-type NameRule = resourcetype.NameRule
-
 // NameRuleOf returns the rule by which Slipway generates physical names for a resource type (docs/maintainers/state-format.md#names). Generated names
 // are deterministic and contain the stack's name. The second result is false if the AWS service chooses the names instead.
-func NameRuleOf(typeName string) (NameRule, bool) {
+func NameRuleOf(typeName string) (resourcetype.NameRule, bool) {
 	rule := resourcetype.Of(typeName).Name
 	return rule, rule.Property != ""
 }
@@ -34,7 +30,7 @@ const shortest = 3
 // GeneratedName returns the physical name "{stack}-{logicalId}" (docs/maintainers/state-format.md#names). The name is sanitized, so it is valid for the
 // type whatever the stack is called. A name that is too long is truncated and ends in eight hex digits of the full name's SHA-256. A
 // non-empty suffix is added after the logical ID, so that a replacement's name differs from the old resource's.
-func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[string]any) string {
+func GeneratedName(rule resourcetype.NameRule, stack, logicalID, suffix string, props map[string]any) string {
 	full := stack + "-" + logicalID
 	if suffix != "" {
 		full += "-" + suffix
@@ -59,7 +55,7 @@ func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[str
 //
 // The name therefore differs between accounts, regions and stacks, and changes with each recreation. It also differs for logical IDs such
 // as "Queue" and "queue". cdkd, whose state format Slipway uses, has applied this rule since version 13 of that format.
-func StableName(rule NameRule, stack, logicalID, end string, props map[string]any) string {
+func StableName(rule resourcetype.NameRule, stack, logicalID, end string, props map[string]any) string {
 	tail := fifoSuffix(rule, props)
 	name := cleanName(rule, stack+"-"+logicalID)
 	limit := rule.MaxLen - len(rule.Prefix) - len(tail) - len(end) - 1
@@ -71,12 +67,12 @@ func StableName(rule NameRule, stack, logicalID, end string, props map[string]an
 }
 
 // cleanName keeps only the characters that every service accepts, and avoids reserved prefixes and suffixes.
-func cleanName(rule NameRule, name string) string {
+func cleanName(rule resourcetype.NameRule, name string) string {
 	return avoidReserved(rule, strings.Trim(dashes().ReplaceAllString(notNameChar().ReplaceAllString(name, "-"), "-"), "-"))
 }
 
 // fifoSuffix returns the suffix that the name of a FIFO queue or topic requires.
-func fifoSuffix(rule NameRule, props map[string]any) string {
+func fifoSuffix(rule resourcetype.NameRule, props map[string]any) string {
 	if rule.FifoProperty != "" && isTrue(props[rule.FifoProperty]) {
 		return ".fifo"
 	}
@@ -84,7 +80,7 @@ func fifoSuffix(rule NameRule, props map[string]any) string {
 }
 
 // avoidReserved pads the name so that it has no reserved prefix or suffix.
-func avoidReserved(rule NameRule, name string) string {
+func avoidReserved(rule resourcetype.NameRule, name string) string {
 	if rule.Letter && (name == "" || name[0] <= '9') {
 		name = "x" + name
 	}

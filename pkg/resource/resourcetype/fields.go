@@ -1,6 +1,6 @@
 package resourcetype
 
-// NameRule says how Slipway generates a resource's physical name. The type is public under the name provider.NameRule, so its fields must
+// NameRule says how Slipway generates a resource's physical name. The type is public under the name resourcetype.NameRule, so its fields must
 // stay compatible.
 type NameRule struct {
 	// Property is the property that holds the name.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -124,7 +124,7 @@ func TestAFailedRevertDoesNotHideAChangeOfAnotherTool(t *testing.T) {
 		work.Command = runlog.CommandDeploy
 		work.Returning = true
 		work.Targets = []spec.Target{{Place: contested}}
-		_, err = reverting.claimAll(ctx, work, run.Request{RunID: "revert"}, []observed{hotfix})
+		_, err = reverting.claimAll(ctx, work, request.Request{RunID: "revert"}, []observed{hotfix})
 		w.must(err)
 		order, err := json.Marshal(reverting.order)
 		w.must(err)

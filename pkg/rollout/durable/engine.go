@@ -36,6 +36,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -73,7 +74,7 @@ type Site interface {
 	// MayWork returns an error unless the rollout may start the deploy, destroy or plan that w describes.
 	MayWork(ctx context.Context, o *spec.Order, w Work) error
 	// Request builds the request for the run that performs w.
-	Request(ctx context.Context, o *spec.Order, w Work, runID string) (run.Request, error)
+	Request(ctx context.Context, o *spec.Order, w Work, runID string) (request.Request, error)
 	// Alarms returns a function that reads CloudWatch alarms in the account and region of the stack "at".
 	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error)
 	// Keep stores the cloud assembly of a new rollout (see versions.Store). If the rollout is a retry, Keep checks that the assembly of the

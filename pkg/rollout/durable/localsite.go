@@ -5,6 +5,8 @@ import (
 	"os/exec"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -20,7 +22,7 @@ type LocalSite struct {
 	// Accounts provides access to real AWS accounts. It is nil when AWS is simulated.
 	Accounts Accounts
 	// CloudWatch returns a client that reads the alarms in a real AWS account and region.
-	CloudWatch func(as run.Acting) spec.AlarmReader
+	CloudWatch func(as acting.Acting) spec.AlarmReader
 }
 
 var _ Site = LocalSite{}
@@ -31,7 +33,7 @@ func (s LocalSite) MayWork(ctx context.Context, o *spec.Order, w Work) error {
 		return nil
 	}
 	for _, t := range w.Targets {
-		denial, err := s.Runs.Roles.Check(run.WithActing(ctx, actingFor(o, t)), t.Place.Account)
+		denial, err := s.Runs.Roles.Check(acting.With(ctx, actingFor(o, t)), t.Place.Account)
 		if err != nil {
 			return err
 		}
@@ -45,27 +47,27 @@ func (s LocalSite) MayWork(ctx context.Context, o *spec.Order, w Work) error {
 	return nil
 }
 
-func actingFor(o *spec.Order, t spec.Target) run.Acting {
-	return run.Acting{Role: run.Role{ARN: t.Role}, RunID: o.ID, Stack: t.Place}
+func actingFor(o *spec.Order, t spec.Target) acting.Acting {
+	return acting.Acting{Role: acting.Role{ARN: t.Role}, RunID: o.ID, Stack: t.Place}
 }
 
 // Request implements Site.
-func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID string) (run.Request, error) {
+func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID string) (request.Request, error) {
 	dir, assets, err := s.fetch(ctx, o, w.Version)
 	if err != nil {
-		return run.Request{}, err
+		return request.Request{}, err
 	}
 	asm, err := assembly.Read(dir)
 	if err != nil {
-		return run.Request{}, diag.From(err)
+		return request.Request{}, diag.From(err)
 	}
 	if w.Returning {
 		asm.Missing = nil // The version has been deployed, so a return to it is not refused.
 	}
-	roles := map[string]*run.Role{}
+	roles := map[string]*acting.Role{}
 	for _, t := range w.Targets {
 		if s.Accounts != nil && t.Role != "" {
-			roles[t.Stack.ID] = &run.Role{ARN: t.Role}
+			roles[t.Stack.ID] = &acting.Role{ARN: t.Role}
 		}
 	}
 	submitter := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: submit.Accounts{ByStack: roles}}
@@ -112,5 +114,5 @@ func (s LocalSite) Function(_ context.Context, o *spec.Order, f spec.Function) (
 			Next: "Name a program in place of a function, and a file in place of a policy.",
 		}}
 	}
-	return s.Accounts.Lambda(function, run.Role{ARN: o.RoleIn(function.AccountID)}, o.ID), nil
+	return s.Accounts.Lambda(function, acting.Role{ARN: o.RoleIn(function.AccountID)}, o.ID), nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -145,7 +145,7 @@ func (t *turn) recordRefusals(ctx context.Context, next *step) (*step, error) {
 	var launches []launch
 	var open []refusal
 	for _, r := range t.j.Refusals {
-		req := run.Request{RunID: r.Run, Command: r.Command, Caller: t.order.RunCaller(), CreatedAt: r.At, Audit: r.Audit}
+		req := request.Request{RunID: r.Run, Command: r.Command, Caller: t.order.RunCaller(), CreatedAt: r.At, Audit: r.Audit}
 		h, err := t.Runs.SubmitRefused(ctx, req, r.Why)
 		switch {
 		case err != nil:

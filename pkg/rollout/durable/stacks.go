@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -175,7 +174,7 @@ func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observe
 
 // checkNotFrozen returns a *spec.Failure if a freeze refuses a run. The gate would refuse the run too, but by then its claim would have
 // stopped older rollouts, and their reverts. A revert is exempt.
-func (t *turn) checkNotFrozen(ctx context.Context, req run.Request) error {
+func (t *turn) checkNotFrozen(ctx context.Context, req request.Request) error {
 	found, err := freeze.Find(ctx, t.Runs.Objects, t.Runs.Clock, req)
 	if err != nil || found == nil {
 		return asFailure(codes.Frozen, err)
@@ -187,10 +186,10 @@ func (t *turn) checkNotFrozen(ctx context.Context, req run.Request) error {
 
 // request builds the request that starts the run for w. The parameter values are those that were stored with the app version that w
 // deploys.
-func (t *turn) request(ctx context.Context, w Work, runID string) (run.Request, error) {
+func (t *turn) request(ctx context.Context, w Work, runID string) (request.Request, error) {
 	secrets, err := t.parameters(ctx, w.Version)
 	if err != nil {
-		return run.Request{}, unavailable(w.Version, err)
+		return request.Request{}, unavailable(w.Version, err)
 	}
 	w.Parameters = secrets.Parameters[w.Environment()]
 	req, err := t.Site.Request(ctx, t.order, w, runID)
@@ -235,7 +234,7 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (run.Request, 
 }
 
 // stacksByRef indexes the stacks of a request by StackRef. The values point into req.Stacks.
-func stacksByRef(req run.Request) map[runlog.StackRef]*request.Stack {
+func stacksByRef(req request.Request) map[runlog.StackRef]*request.Stack {
 	stacks := make(map[runlog.StackRef]*request.Stack, len(req.Stacks))
 	for i, s := range slices.Backward(req.Stacks) {
 		stacks[s.StackRef] = &req.Stacks[i]
@@ -265,7 +264,7 @@ func unavailable(version string, err error) error {
 
 // claimAll reserves the stacks of a new run for this rollout, so that older rollouts can no longer change them. If an older rollout has an
 // unfinished run that the new run must wait for, claimAll returns that run's ID. Otherwise it returns "".
-func (t *turn) claimAll(ctx context.Context, w Work, req run.Request, states []observed) (after string, err error) {
+func (t *turn) claimAll(ctx context.Context, w Work, req request.Request, states []observed) (after string, err error) {
 	if err := t.supersedeOlder(ctx, w, req.RunID); err != nil {
 		return "", err
 	}

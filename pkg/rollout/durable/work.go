@@ -56,9 +56,9 @@ func newWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	case runlog.CommandDeploy:
 		// The rollout's next step relies on the new version. WaitFull therefore makes the deploy wait until resources such as ECS services
 		// and CloudFront distributions are serving that version.
-		w.Options = run.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat, Wait: provider.WaitFull, MoreSmallStacks: true}
+		w.Options = request.Options{WaitForLock: run.MaxWaitForLock, StateFormat: o.StateFormat, Wait: provider.WaitFull, MoreSmallStacks: true}
 	case runlog.CommandDestroy:
-		w.Options = run.Options{WaitForLock: run.MaxWaitForLock, MoreSmallStacks: true}
+		w.Options = request.Options{WaitForLock: run.MaxWaitForLock, MoreSmallStacks: true}
 	default:
 		w.Of = runlog.CommandDeploy
 	}
@@ -106,7 +106,7 @@ func (w Work) Refactor(input tasks.RefactorInput) Work {
 	body, _ := json.Marshal(input) // This can't fail, because the input contains only strings and booleans.
 	w.Command = tasks.Refactor
 	w.Of = ""
-	w.Options = run.Options{
+	w.Options = request.Options{
 		Task: &request.Task{Input: body, Templates: true}, SkipAssets: true, WaitForLock: w.Options.WaitForLock,
 		StateFormat: w.Options.StateFormat, Tags: w.Options.Tags, StackNameTag: w.Options.StackNameTag, NoCloudFormation: w.Options.NoCloudFormation,
 	}

@@ -68,7 +68,7 @@ func (w *Work) readLevel(value any) error {
 	return nil
 }
 
-func readRunOption(name string, value any, into *run.Options) error {
+func readRunOption(name string, value any, into *request.Options) error {
 	one, err := json.Marshal(map[string]any{option.KeyOfStep(name): value})
 	if err != nil || input.DecodeKnown(one, into) != nil || min(into.Concurrency, into.Stacks, into.WaitForLock) < 0 || into.WaitForLock > run.MaxWaitForLock {
 		if text, isText := value.(string); isText {
@@ -79,7 +79,7 @@ func readRunOption(name string, value any, into *run.Options) error {
 	return nil
 }
 
-func checkRunOptions(o *run.Options) error {
+func checkRunOptions(o *request.Options) error {
 	for id, route := range o.RecreateVia {
 		if route != provider.RouteSDK && route != provider.RouteCloudControl {
 			return spec.Failf("step_invalid", "the option recreateVia can't have %s for %s: it is %s or %s", route, id, provider.RouteSDK, provider.RouteCloudControl)

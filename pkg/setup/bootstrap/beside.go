@@ -29,10 +29,6 @@ func planeOf(stack string) (plane string, ok bool) {
 	return plane, ok && plane != ""
 }
 
-// Own reports whether a stack is one of Slipway's own. That is either the stack of a control plane (Slipway's deploy service in AWS), or
-// the stack of the IAM role that the service deploys with. `slipway bootstrap` deploys both with the user's credentials.
-func Own(stack string) bool { return descriptor.IsOwnStack(stack) }
-
 // ownStacks lists the stacks in the account that owns the state bucket. Other accounts are ignored, because control planes in different
 // accounts share nothing.
 func ownStacks(ctx context.Context, states *state.Store) ([]runlog.StateAddress, error) {

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/setup/prices"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -135,7 +136,7 @@ func TestACustomPolicyIsNotOverwritten(t *testing.T) {
 	if err != nil || len(p.Rules) != 1 || p.Rules[0].Roles[0].ARN != role {
 		t.Errorf("the policy is %+v, %v", p, err)
 	}
-	if _, err := b.Put(t.Context(), admission.PolicyKey, []byte(`{"version":1,"rules":[]}`), objectstore.Condition{}); err != nil {
+	if _, err := b.Put(t.Context(), layout.PolicyKey, []byte(`{"version":1,"rules":[]}`), objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
 	if isFirstPolicy, err := WritePolicy(t.Context(), b, role); err != nil || isFirstPolicy {

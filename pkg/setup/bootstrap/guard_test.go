@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -65,13 +66,13 @@ func TestOnlyANewFirstPolicyHasTheSourceIdentity(t *testing.T) {
 		"events-prune","export","import","migrate","orphan","refactor","scrub","state-mv","state-pull","state-push","state-rm"],
 		"roles":[{"arn":"`+role+`"}],"options":["*"],"origins":["https://*"]}]}`), "", "  ")
 	if err == nil {
-		_, err = bucket.Put(t.Context(), admission.PolicyKey, released, objectstore.Condition{})
+		_, err = bucket.Put(t.Context(), layout.PolicyKey, released, objectstore.Condition{})
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	unchanged, err := WritePolicy(t.Context(), bucket, role)
-	if now, _ := bucket.Get(t.Context(), admission.PolicyKey); err != nil || !unchanged || string(now.Body) != string(released) {
+	if now, _ := bucket.Get(t.Context(), layout.PolicyKey); err != nil || !unchanged || string(now.Body) != string(released) {
 		t.Errorf("the first policy of 0.2.0 is recognized: %t, %v, and is now %s", unchanged, err, now.Body)
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -121,10 +122,10 @@ func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string)
 	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
 	body, err := json.MarshalIndent(first, "", "  ")
 	if err == nil {
-		_, err = objects.Put(ctx, admission.PolicyKey, body, objectstore.Condition{IfNoneMatch: true})
+		_, err = objects.Put(ctx, layout.PolicyKey, body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		stored, err := objects.Get(ctx, admission.PolicyKey)
+		stored, err := objects.Get(ctx, layout.PolicyKey)
 		if err != nil {
 			return false, fmt.Errorf("reading the control plane's policy: %w", err)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -77,12 +78,12 @@ func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, s
 			}
 			cfg, err := x.assume(ctx, role)
 			if err != nil {
-				x.addCheck(name, Unknown, role.ARN+" could not be checked, because "+whyNotAssumed(err)+". Whether it exists, trusts the control plane "+
+				x.addCheck(name, finding.Unknown, role.ARN+" could not be checked, because "+whyNotAssumed(err)+". Whether it exists, trusts the control plane "+
 					"and has enough permissions is not known", otherAccountAdvice(role.ARN))
 				continue
 			}
 			inside = &cfg
-			x.addCheck(name, OK, role.ARN+" exists, and your credentials can assume it", "")
+			x.addCheck(name, finding.OK, role.ARN+" exists, and your credentials can assume it", "")
 			x.checkRoleInItsAccount(ctx, name, cfg, role.ARN, a.regions[0], resourcesUnder(policy, stacks, role.ARN))
 		}
 		for _, region := range a.regions {
@@ -127,7 +128,7 @@ func (x *checkRun) planeMayAssume(name, role string, planner []iampolicy.Documen
 	if err != nil || d.Allowed {
 		return true
 	}
-	x.addCheck(name, Failed, "the control plane may not assume "+role+", because its parameter ExecutionRoleNames does not match that name",
+	x.addCheck(name, finding.Failed, "the control plane may not assume "+role+", because its parameter ExecutionRoleNames does not match that name",
 		"Use a role whose name matches, or run "+x.parameterCommand("ExecutionRoleNames=PATTERN")+".")
 	return false
 }
@@ -172,9 +173,9 @@ func (x *checkRun) otherStorage(ctx context.Context, name string, inside *aws.Co
 	repository := targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
 	if missing, ok := errors.AsType[*asset.MissingTargetError](err); ok {
-		x.addCheck(name, Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
+		x.addCheck(name, finding.Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
 		return
 	}
-	x.addCheck(name, Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",
+	x.addCheck(name, finding.Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",
 		"Run `slipway onboard --dry-run --assets-only --region "+region+"` with credentials of account "+account+".")
 }

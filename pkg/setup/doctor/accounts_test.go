@@ -19,8 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached/attachedtest"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -78,9 +80,9 @@ func (f fakeAccounts) newCheckRun(t *testing.T) *checkRun {
 }
 
 // wantChecks compares checks with the expected lines. Each line is a verdict, followed by a substring of the check's detail or next step.
-func wantChecks(t *testing.T, checks []Check, want ...string) {
+func wantChecks(t *testing.T, checks []finding.Check, want ...string) {
 	t.Helper()
-	if !slices.EqualFunc(checks, want, func(c Check, line string) bool {
+	if !slices.EqualFunc(checks, want, func(c finding.Check, line string) bool {
 		verdict, part, _ := strings.Cut(line, " ")
 		return string(c.Verdict) == verdict && strings.Contains(c.Detail+" "+c.Next, part)
 	}) {
@@ -153,7 +155,7 @@ func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
 				Stacks: []string{"*"}, Regions: c.regions, Roles: []admission.Role{{ARN: "arn:aws:iam::" + prodAccount + ":role/" + c.role}},
 			}}})
 			if err == nil {
-				_, err = objects.Put(t.Context(), admission.PolicyKey, policy, objectstore.Condition{})
+				_, err = objects.Put(t.Context(), layout.PolicyKey, policy, objectstore.Condition{})
 			}
 			if err != nil {
 				t.Fatal(err)

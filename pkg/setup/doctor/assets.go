@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -43,7 +44,7 @@ func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 		// access to the state bucket. Ignore an error if the control plane uses only the CDK's asset storage, because the result is not
 		// needed then.
 		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
-			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
+			x.addCheck(assetStorage, finding.Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
 			return
 		}
 	}
@@ -79,10 +80,10 @@ func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Confi
 	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --bucket-only --assets --region "+region+"`") + ", and deploy each stack again."
 	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
 	if err != nil {
-		x.addCheck(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
+		x.addCheck(name, finding.Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
 		return
 	}
-	x.addCheck(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
+	x.addCheck(name, finding.Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
 }
 
 // keptStorage warns of the stacks that keep the asset storage of cdk bootstrap, in one line for each account and region. ofPlane is true
@@ -101,7 +102,7 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 		})
 	}
 	if err := cmp.Or(err, reading.Wait()); err != nil {
-		x.addCheck(assetStorage, Unknown, "the stacks that keep the storage of cdk bootstrap can't be listed: "+err.Error(), "")
+		x.addCheck(assetStorage, finding.Unknown, "the stacks that keep the storage of cdk bootstrap can't be listed: "+err.Error(), "")
 	}
 	byPlace := map[runlog.StackRef][]runlog.StackRef{}
 	for i, s := range stacks {
@@ -115,7 +116,7 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 		flags = append(flags, "--direct")
 	}
 	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
-		x.addCheck(assetStorage, Warning, tasks.WarningOfCDKStorage(byPlace[place], flags...), "")
+		x.addCheck(assetStorage, finding.Warning, tasks.WarningOfCDKStorage(byPlace[place], flags...), "")
 	}
 }
 
@@ -132,14 +133,14 @@ func (x *checkRun) storage(ctx context.Context, name string, checker asset.Targe
 		case errors.As(err, &absent):
 			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
 		default:
-			x.addCheck(name, Unknown, t.String()+" could not be checked: "+err.Error(), "")
+			x.addCheck(name, finding.Unknown, t.String()+" could not be checked: "+err.Error(), "")
 		}
 	}
 	if len(exist) > 0 {
-		x.addCheck(name, OK, "found "+strings.Join(exist, " and "), "")
+		x.addCheck(name, finding.OK, "found "+strings.Join(exist, " and "), "")
 	}
 	if len(missing) > 0 {
-		x.addCheck(name, Warning, "missing "+strings.Join(missing, " and ")+", so a deploy that publishes assets there fails", next)
+		x.addCheck(name, finding.Warning, "missing "+strings.Join(missing, " and ")+", so a deploy that publishes assets there fails", next)
 	}
 }
 
@@ -154,7 +155,7 @@ func (x *checkRun) publishing(name, role string, g iampolicy.Grants, region stri
 		}
 	}
 	if len(lacks) > 0 {
-		x.addCheck(name, Warning, role+" can't publish every kind of asset in "+region+": it lacks "+strings.Join(lacks, ", "),
+		x.addCheck(name, finding.Warning, role+" can't publish every kind of asset in "+region+": it lacks "+strings.Join(lacks, ", "),
 			"Allow these actions in a policy of the role, and in its permissions boundary if it has one.")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -33,11 +34,11 @@ func (x *checkRun) isCaller(ctx context.Context, d descriptor.Descriptor) bool {
 
 // examineAsCaller runs the checks that a caller's permissions allow, and names the others.
 func (x *checkRun) examineAsCaller(ctx context.Context, d descriptor.Descriptor) {
-	x.addCheck("state bucket", OK, d.StateBucket+" is closed to these credentials, as it should be for a caller of the control plane", "")
+	x.addCheck("state bucket", finding.OK, d.StateBucket+" is closed to these credentials, as it should be for a caller of the control plane", "")
 	x.controlPlane(d, nil)
 	x.permissions(ctx, statebucket.Found{}, false, d, true)
 	x.runLog(ctx, d)
-	x.addCheck("installation", Unknown, "a caller can't check the admission policy, the asset storage, the execution roles and the control plane's resources",
+	x.addCheck("installation", finding.Unknown, "a caller can't check the admission policy, the asset storage, the execution roles and the control plane's resources",
 		askAdministrator)
 }
 
@@ -46,8 +47,8 @@ func (x *checkRun) runLog(ctx context.Context, d descriptor.Descriptor) {
 	const name = "run log"
 	_, err := remote.Connect(x.Config, d, x.userID).Log().ListRuns(ctx, runlog.Filter{Limit: 1})
 	if err != nil {
-		x.addCheck(name, Failed, "the runs can't be listed: "+err.Error(), x.permissionsAdvice(true))
+		x.addCheck(name, finding.Failed, "the runs can't be listed: "+err.Error(), x.permissionsAdvice(true))
 		return
 	}
-	x.addCheck(name, OK, "the runs can be listed", "")
+	x.addCheck(name, finding.OK, "the runs can be listed", "")
 }

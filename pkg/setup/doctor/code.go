@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/setup/planecode"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -24,19 +25,19 @@ func (x *checkRun) code(ctx context.Context, client planecode.Lambda, resources 
 		case f.Err != nil:
 			unread = append(unread, f.Err.Error())
 		case f.Differs():
-			x.addCheck(codeCheck, Failed, f.Difference(), f.Repair())
+			x.addCheck(codeCheck, finding.Failed, f.Difference(), f.Repair())
 		default:
 			same++
 		}
 	}
 	if len(unrecorded) > 0 {
-		x.addCheck(codeCheck, Warning, "no digest is recorded for "+strings.Join(unrecorded, ", ")+", so a caller may have chosen that code",
+		x.addCheck(codeCheck, finding.Warning, "no digest is recorded for "+strings.Join(unrecorded, ", ")+", so a caller may have chosen that code",
 			"Run `slipway bootstrap`. It uploads the code to a bucket of its own, and records the digests.")
 	}
 	if len(unread) > 0 {
-		x.addCheck(codeCheck, Warning, "it could not be compared: "+strings.Join(unread, "; "), "The check needs lambda:GetFunction on the control plane's functions.")
+		x.addCheck(codeCheck, finding.Warning, "it could not be compared: "+strings.Join(unread, "; "), "The check needs lambda:GetFunction on the control plane's functions.")
 	}
 	if same > 0 && same == len(functions) {
-		x.addCheck(codeCheck, OK, fmt.Sprintf("all %d functions run the archives that bootstrap has uploaded", same), "")
+		x.addCheck(codeCheck, finding.OK, fmt.Sprintf("all %d functions run the archives that bootstrap has uploaded", same), "")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -31,13 +32,13 @@ func TestTheCodeOfTheFunctionsIsCompared(t *testing.T) {
 	for name, c := range map[string]struct {
 		key     string
 		running runningCode
-		want    Verdict
+		want    finding.Verdict
 		says    string
 	}{
-		"it is the archive":        {recorded, "ours", OK, "all 1 functions"},
-		"it is other code":         {recorded, "theirs", Failed, "--function-name slipway-planner --s3-bucket code --s3-key " + recorded},
-		"the read is denied":       {recorded, "", Warning, "lambda:GetFunction"},
-		"0.5.0 has installed them": {digest, "theirs", Warning, "no digest is recorded for slipway-planner"},
+		"it is the archive":        {recorded, "ours", finding.OK, "all 1 functions"},
+		"it is other code":         {recorded, "theirs", finding.Failed, "--function-name slipway-planner --s3-bucket code --s3-key " + recorded},
+		"the read is denied":       {recorded, "", finding.Warning, "lambda:GetFunction"},
+		"0.5.0 has installed them": {digest, "theirs", finding.Warning, "no digest is recorded for slipway-planner"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			x := &checkRun{}

@@ -38,21 +38,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// These result types are defined in the finding package.
-type (
-	Verdict = finding.Verdict
-	Check   = finding.Check
-	Role    = finding.Role
-)
-
-// The verdicts. Unknown means that the check could not be performed.
-const (
-	OK      = finding.OK
-	Warning = finding.Warning
-	Failed  = finding.Failed
-	Unknown = finding.Unknown
-)
-
 // Patient is the target of the checks: an account with its state bucket and control plane.
 type Patient struct {
 	Config aws.Config
@@ -67,7 +52,7 @@ type Patient struct {
 
 type checkRun struct {
 	Patient
-	checks  []Check
+	checks  []finding.Check
 	account string
 	arn     string
 	userID  string // the caller's aws:userid
@@ -79,12 +64,12 @@ type checkRun struct {
 	byOtherTool bool
 }
 
-func (x *checkRun) addCheck(name string, v Verdict, detail, next string) {
-	x.checks = append(x.checks, Check{Name: name, Verdict: v, Detail: detail, Next: next})
+func (x *checkRun) addCheck(name string, v finding.Verdict, detail, next string) {
+	x.checks = append(x.checks, finding.Check{Name: name, Verdict: v, Detail: detail, Next: next})
 }
 
 // Examine runs all checks in order. It skips those whose prerequisite, such as the state bucket, is missing.
-func Examine(ctx context.Context, p Patient) []Check {
+func Examine(ctx context.Context, p Patient) []finding.Check {
 	x := &checkRun{Patient: p}
 	if !x.credentials(ctx) {
 		return x.checks
@@ -128,17 +113,17 @@ func Examine(ctx context.Context, p Patient) []Check {
 
 func (x *checkRun) credentials(ctx context.Context) bool {
 	if x.Config.Region == "" {
-		x.addCheck("region", Failed, "neither the command line nor the AWS configuration names one", "Give --region, or set AWS_REGION.")
+		x.addCheck("region", finding.Failed, "neither the command line nor the AWS configuration names one", "Give --region, or set AWS_REGION.")
 		return false
 	}
 	out, err := sts.NewFromConfig(x.Config).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
 		next := cmp.Or(awscall.CertificateAdvice(err), awscall.RegionAdvice(awscall.Code(err), x.Config.Region))
-		x.addCheck("credentials", Failed, err.Error(), cmp.Or(next, "`aws sts get-caller-identity` must work; --profile names others."))
+		x.addCheck("credentials", finding.Failed, err.Error(), cmp.Or(next, "`aws sts get-caller-identity` must work; --profile names others."))
 		return false
 	}
 	x.account, x.arn, x.userID = aws.ToString(out.Account), aws.ToString(out.Arn), aws.ToString(out.UserId)
-	x.addCheck("credentials", OK, x.arn+" in account "+x.account+", region "+x.Config.Region, "")
+	x.addCheck("credentials", finding.OK, x.arn+" in account "+x.account+", region "+x.Config.Region, "")
 	return true
 }
 
@@ -151,12 +136,12 @@ func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 		if d.Detail != "" {
 			detail += ": " + d.Detail
 		}
-		x.addCheck(name, Failed, detail, d.Next)
+		x.addCheck(name, finding.Failed, detail, d.Next)
 		return found, false
 	}
-	x.addCheck(name, OK, found.Name+" in "+found.Region+", owned by account "+found.Owner, "")
+	x.addCheck(name, finding.OK, found.Name+" in "+found.Region+", owned by account "+found.Owner, "")
 	for _, w := range found.Warnings {
-		x.addCheck(name, Warning, w.Summary, w.Next)
+		x.addCheck(name, finding.Warning, w.Summary, w.Next)
 	}
 	client := store.NewClient(x.Config, found.Region)
 	versioning, err := client.GetBucketVersioning(ctx, &s3.GetBucketVersioningInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
@@ -189,11 +174,11 @@ func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	switch {
 	case err != nil:
-		x.addCheck(name, Unknown, "it can't be read: "+err.Error(), "")
+		x.addCheck(name, finding.Unknown, "it can't be read: "+err.Error(), "")
 	case ok:
-		x.addCheck(name, OK, good, "")
+		x.addCheck(name, finding.OK, good, "")
 	default:
-		x.addCheck(name, Warning, bad, "`slipway bootstrap --bucket-only` lists the missing settings, and asks before it adds them.")
+		x.addCheck(name, finding.Warning, bad, "`slipway bootstrap --bucket-only` lists the missing settings, and asks before it adds them.")
 	}
 }
 
@@ -202,19 +187,19 @@ func (x *checkRun) controlPlane(d descriptor.Descriptor, err error) bool {
 	const name = "control plane"
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
-		x.addCheck(name, Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
+		x.addCheck(name, finding.Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
 		return false
 	case awscall.Denied(err):
-		x.addCheck(name, Warning, "your credentials may not look for one named "+x.Plane+" (ssm:GetParameter)",
+		x.addCheck(name, finding.Warning, "your credentials may not look for one named "+x.Plane+" (ssm:GetParameter)",
 			"To deploy through one, ask for its caller policy. --direct needs none.")
 		return false
 	case err != nil:
-		x.addCheck(name, Failed, err.Error(), "")
+		x.addCheck(name, finding.Failed, err.Error(), "")
 		return false
 	}
-	x.addCheck(name, OK, d.StateMachine, "")
+	x.addCheck(name, finding.OK, d.StateMachine, "")
 	if d.Account != x.account {
-		x.addCheck(name, Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
+		x.addCheck(name, finding.Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
 	}
 	x.release(d)
 	return true
@@ -227,13 +212,13 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), d.Region)
 	switch {
 	case state.IsNotFound(err):
-		x.addCheck(name, Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
-		x.addCheck(codeCheck, Warning, "no digests are recorded in this state bucket, so the code can't be compared",
+		x.addCheck(name, finding.Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
+		x.addCheck(codeCheck, finding.Warning, "no digests are recorded in this state bucket, so the code can't be compared",
 			"If you have installed with SAM or the CDK CLI, keep the code in a bucket that no execution role can write.")
 		return
 	case err != nil:
-		x.addCheck(name, Unknown, "its state can't be read: "+err.Error(), "")
-		x.addCheck(codeCheck, Warning, "the recorded digests can't be read, so the code can't be compared", "Run doctor as an administrator of the control plane.")
+		x.addCheck(name, finding.Unknown, "its state can't be read: "+err.Error(), "")
+		x.addCheck(codeCheck, finding.Warning, "the recorded digests can't be read, so the code can't be compared", "Run doctor as an administrator of the control plane.")
 		return
 	}
 	x.code(ctx, lambda.NewFromConfig(x.Config), rec.Resources)
@@ -253,7 +238,7 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 		})
 		if provider.IsNotFound(err) {
 			stack := runlog.StackRef{Account: x.account, Region: d.Region, Name: bootstrap.StackName(x.Plane)}
-			x.addCheck(name, Failed, id+" ("+r.ResourceType+") is gone",
+			x.addCheck(name, finding.Failed, id+" ("+r.ResourceType+") is gone",
 				"Run "+tasks.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
 			drifted++
 			continue
@@ -267,17 +252,17 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 			unsure = append(unsure, id+"."+property)
 		}
 		for _, property := range differ {
-			x.addCheck(name, Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Revert the change, or deploy an update to the resource.")
+			x.addCheck(name, finding.Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Revert the change, or deploy an update to the resource.")
 			drifted++
 		}
 	}
 	if len(unread) > 0 {
-		x.addCheck(name, Unknown, fmt.Sprintf("%d of %d could not be read: %s", len(unread), len(rec.Resources), strings.Join(unread, "; ")), "")
+		x.addCheck(name, finding.Unknown, fmt.Sprintf("%d of %d could not be read: %s", len(unread), len(rec.Resources), strings.Join(unread, "; ")), "")
 	}
 	switch {
 	case len(unsure) > 0:
-		x.addCheck(name, Unknown, "these could not be compared, because their properties can't be read or have another format: "+strings.Join(unsure, ", "), "Check them manually.")
+		x.addCheck(name, finding.Unknown, "these could not be compared, because their properties can't be read or have another format: "+strings.Join(unsure, ", "), "Check them manually.")
 	case drifted == 0 && len(unread) == 0:
-		x.addCheck(name, OK, fmt.Sprintf("all %d are as they were deployed", len(rec.Resources)), "")
+		x.addCheck(name, finding.OK, fmt.Sprintf("all %d are as they were deployed", len(rec.Resources)), "")
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/accounts/grants"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
@@ -20,9 +21,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -35,13 +37,13 @@ const executionRole = "execution role"
 func (x *checkRun) executionRoles(ctx context.Context, objects objectstore.Store) {
 	policy, err := admission.ReadPolicy(ctx, objects)
 	if err != nil {
-		x.addCheck(executionRole, Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
+		x.addCheck(executionRole, finding.Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
 		return
 	}
 	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix, Account: x.account}
 	stacks, err := deployed(ctx, stackstate.New(states, nil))
 	if err != nil {
-		x.addCheck(executionRole, Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
+		x.addCheck(executionRole, finding.Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
 	}
 	for _, role := range slices.Sorted(slices.Values(policy.RolesFor("", ""))) {
 		if accountOf(role) == x.account {
@@ -69,10 +71,10 @@ func (x *checkRun) executionRole(ctx context.Context, role string, deployed []gr
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(x.Config), path.Base(role))
 	switch {
 	case errors.Is(err, attached.ErrNoRole):
-		x.addCheck(executionRole, Failed, role+" does not exist, and "+admission.PolicyKey+" names it", "Create the role, or name another one there.")
+		x.addCheck(executionRole, finding.Failed, role+" does not exist, and "+layout.PolicyKey+" names it", "Create the role, or name another one there.")
 		return
 	case errors.Join(err, found.Unread) != nil:
-		x.addCheck(executionRole, Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
+		x.addCheck(executionRole, finding.Unknown, "what "+role+" may do can't be read: "+errors.Join(err, found.Unread).Error(),
 			"Ask for iam:GetRole, ListRolePolicies, GetRolePolicy, ListAttachedRolePolicies, GetPolicy and GetPolicyVersion.")
 		return
 	}
@@ -86,7 +88,7 @@ func (x *checkRun) executionRole(ctx context.Context, role string, deployed []gr
 func (x *checkRun) checkRoleInItsAccount(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
 	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
 	if err = errors.Join(err, found.Unread); err != nil {
-		x.addCheck(name, Unknown, "the policies of "+role+" could not be checked: "+err.Error(), otherAccountAdvice(role))
+		x.addCheck(name, finding.Unknown, "the policies of "+role+" could not be checked: "+err.Error(), otherAccountAdvice(role))
 		return
 	}
 	x.checkGrants(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
@@ -107,7 +109,7 @@ type Proposal struct {
 
 // ProposedRole reports the permissions that a role would be missing, before the role is created or changed. cfg must have credentials for
 // the role's account.
-func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []Check {
+func ProposedRole(ctx context.Context, cfg aws.Config, p Proposal) []finding.Check {
 	x := &checkRun{Patient: Patient{Config: cfg, Qualifier: p.Qualifier}, account: accountOf(p.ARN)}
 	g := iampolicy.Grants{Policies: append(x.managed(ctx, p.Policies...), p.Inline)}
 	if p.Boundary != "" {
@@ -130,7 +132,7 @@ func (x *checkRun) managed(ctx context.Context, policies ...string) []iampolicy.
 	for _, p := range policies {
 		d, err := attached.Managed(ctx, client, p)
 		if err != nil {
-			x.addCheck(executionRole, Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
+			x.addCheck(executionRole, finding.Unknown, "what policy "+p+" allows can't be read: "+err.Error(), "Check its ARN, and ask for iam:GetPolicy and iam:GetPolicyVersion.")
 			continue
 		}
 		documents = append(documents, d)
@@ -146,21 +148,21 @@ func (x *checkRun) checkGrants(who string, g iampolicy.Grants, session grants.Se
 		findings, err = grants.Foreseen(g, session)
 	}
 	if err != nil {
-		x.addCheck(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/reference/permissions.md lists the permissions that stacks need.")
+		x.addCheck(executionRole, finding.Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/reference/permissions.md lists the permissions that stacks need.")
 		return
 	}
 	before := len(x.checks)
-	x.addMissingActions(session.Role, Warning, who+" may not ", findings.Lacks, "Allow it in a policy of the role, and in its permissions boundary if it has one: a deploy that needs it fails.")
-	x.addMissingActions(session.Role, Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
-	x.addMissingActions(session.Role, Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
+	x.addMissingActions(session.Role, finding.Warning, who+" may not ", findings.Lacks, "Allow it in a policy of the role, and in its permissions boundary if it has one: a deploy that needs it fails.")
+	x.addMissingActions(session.Role, finding.Unknown, "conditions decide whether "+who+" may ", findings.Depends, "Check them manually.")
+	x.addMissingActions(session.Role, finding.Unknown, "of the permissions that AWS lists, "+who+" may not ", findings.Listed, "Some of these are needed only for certain properties. Allow those that your stacks use.")
 	if len(x.checks) == before {
-		x.addCheck(executionRole, OK, who+" may do what its stacks need", "")
+		x.addCheck(executionRole, finding.OK, who+" may do what its stacks need", "")
 	}
 }
 
 // ExecutionPolicies reports the permissions that an execution role would lack if bootstrap created it with the given policies. If policies
 // is empty, it checks the existing role, if there is one.
-func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string, policies []string) []Check {
+func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string, policies []string) []finding.Check {
 	x := &checkRun{Patient: Patient{Config: cfg}, account: account}
 	client := iam.NewFromConfig(cfg)
 	arn := "arn:" + sdk.Partition(cfg.Region) + ":iam::" + account + ":role/" + role
@@ -178,10 +180,10 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 }
 
 // addMissingActions adds a check result that lists the IAM actions that a role is missing. It does nothing if the list is empty.
-func (x *checkRun) addMissingActions(role string, v Verdict, about string, lacks []grants.Lack, next string) {
+func (x *checkRun) addMissingActions(role string, v finding.Verdict, about string, lacks []grants.Lack, next string) {
 	if len(lacks) > 0 {
 		x.addCheck(executionRole, v, about+grants.Told(lacks), next)
-		x.checks[len(x.checks)-1].Role = &Role{ARN: role, Lacks: lacks}
+		x.checks[len(x.checks)-1].Role = &finding.Role{ARN: role, Lacks: lacks}
 	}
 }
 
@@ -198,7 +200,9 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	if err != nil {
 		return nil, err
 	}
-	refs = slices.DeleteFunc(refs, func(r runlog.StateAddress) bool { return r.Account == bucket.Account() && bootstrap.Own(r.Name) })
+	refs = slices.DeleteFunc(refs, func(r runlog.StateAddress) bool {
+		return r.Account == bucket.Account() && descriptor.IsOwnStack(r.Name)
+	})
 	records := make([]deployedStack, len(refs))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(16)

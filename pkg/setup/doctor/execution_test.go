@@ -10,7 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/grants"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached/attachedtest"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -45,29 +47,29 @@ func TestMissingPermissionsOfExecutionRolesAreReported(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := objects.Put(t.Context(), admission.PolicyKey, text, objectstore.Condition{}); err != nil {
+	if _, err := objects.Put(t.Context(), layout.PolicyKey, text, objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
 	x := &checkRun{Patient: Patient{Config: cfg}, account: account}
 	x.executionRoles(t.Context(), objects)
 	want := []struct {
 		role    string
-		verdict Verdict
+		verdict finding.Verdict
 		says    string
 		lacks   []string
 	}{
-		{role("all"), OK, "may do what its stacks need", nil},
-		{role("gone"), Failed, "does not exist", nil},
-		{role("hidden"), Unknown, hidden, nil},
-		{role("new"), Warning, "ssm:GetParameter for ", []string{"ssm:GetParameter", "sqs:TagQueue"}},
-		{role("untagged"), Warning, "may not sqs:TagQueue for AWS::SQS::Queue", []string{"sqs:TagQueue"}},
+		{role("all"), finding.OK, "may do what its stacks need", nil},
+		{role("gone"), finding.Failed, "does not exist", nil},
+		{role("hidden"), finding.Unknown, hidden, nil},
+		{role("new"), finding.Warning, "ssm:GetParameter for ", []string{"ssm:GetParameter", "sqs:TagQueue"}},
+		{role("untagged"), finding.Warning, "may not sqs:TagQueue for AWS::SQS::Queue", []string{"sqs:TagQueue"}},
 	}
 	if len(x.checks) != len(want) {
 		t.Fatalf("%d checks: %+v", len(x.checks), x.checks)
 	}
 	for i, w := range want {
 		c := x.checks[i]
-		if c.Verdict != w.verdict || !strings.Contains(c.Detail, w.role) || !strings.Contains(c.Detail, w.says) || c.Verdict != OK && c.Next == "" {
+		if c.Verdict != w.verdict || !strings.Contains(c.Detail, w.role) || !strings.Contains(c.Detail, w.says) || c.Verdict != finding.OK && c.Next == "" {
 			t.Errorf("it says %+v, want %+v", c, w)
 		}
 		if (c.Role != nil) != (len(w.lacks) > 0) {
@@ -109,15 +111,15 @@ func TestPoliciesForANewRoleAreCheckedBeforeItExists(t *testing.T) {
 	for _, c := range []struct {
 		name, role string
 		policies   []string
-		verdict    Verdict
+		verdict    finding.Verdict
 		says       string
 	}{
-		{"enough", "slipway-execution-new", []string{wide}, OK, ""},
-		{"too little", "slipway-execution-new", []string{narrow}, Warning, "states:TagResource"},
-		{"two together", "slipway-execution-new", []string{narrow, wide}, OK, ""},
-		{"one that can't be read", "slipway-execution-new", []string{wide, hidden}, Unknown, hidden},
-		{"one that does not exist", "slipway-execution-new", []string{narrow + "er"}, Unknown, "NoSuchEntity"},
-		{"the role that is there", "slipway-execution-old", nil, Warning, "states:TagResource"},
+		{"enough", "slipway-execution-new", []string{wide}, finding.OK, ""},
+		{"too little", "slipway-execution-new", []string{narrow}, finding.Warning, "states:TagResource"},
+		{"two together", "slipway-execution-new", []string{narrow, wide}, finding.OK, ""},
+		{"one that can't be read", "slipway-execution-new", []string{wide, hidden}, finding.Unknown, hidden},
+		{"one that does not exist", "slipway-execution-new", []string{narrow + "er"}, finding.Unknown, "NoSuchEntity"},
+		{"the role that is there", "slipway-execution-old", nil, finding.Warning, "states:TagResource"},
 		{"no role, and no policies yet", "slipway-execution-new", nil, "", ""},
 	} {
 		checks := ExecutionPolicies(t.Context(), cfg, account, c.role, c.policies)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 )
 
 type hookList struct {
@@ -19,7 +21,7 @@ func TestDoctorListsHooksAndDoesNotFailIfThatIsDenied(t *testing.T) {
 	for _, list := range []hookList{{}, {names: []string{"A::B::C"}}, {err: errors.New("AccessDenied")}} {
 		x.hooks(t.Context(), list)
 	}
-	if len(x.checks) != 2 || x.checks[0].Verdict != Warning || !strings.Contains(x.checks[0].Detail, "A::B::C") || x.checks[1].Verdict != Unknown {
+	if len(x.checks) != 2 || x.checks[0].Verdict != finding.Warning || !strings.Contains(x.checks[0].Detail, "A::B::C") || x.checks[1].Verdict != finding.Unknown {
 		t.Errorf("got %+v, want a warning with the Hook and an unknown verdict", x.checks)
 	}
 }

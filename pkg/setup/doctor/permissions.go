@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -45,18 +46,18 @@ func (x *checkRun) permissions(ctx context.Context, bucket statebucket.Found, fo
 		answer, err := x.simulate(ctx, source, needed)
 		switch {
 		case err == nil && len(answer.denied) > 0:
-			x.addCheck(name, Failed, source+" may not "+strings.Join(answer.denied, ", "), x.permissionsAdvice(has))
+			x.addCheck(name, finding.Failed, source+" may not "+strings.Join(answer.denied, ", "), x.permissionsAdvice(has))
 			return
 		case err == nil && len(answer.depends) > 0:
-			x.addCheck(name, Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.permissionsAdvice(has))
+			x.addCheck(name, finding.Unknown, "what "+source+" may do depends on "+strings.Join(answer.depends, ", ")+", which the simulation does not know", x.permissionsAdvice(has))
 			return
 		case err == nil:
-			x.addCheck(name, OK, source+" has the permissions for a deploy, according to IAM", "")
+			x.addCheck(name, finding.OK, source+" has the permissions for a deploy, according to IAM", "")
 			return
 		}
 	}
 	if !found {
-		x.addCheck(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
+		x.addCheck(name, finding.Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 		return
 	}
 	_, err := store.NewClient(x.Config, bucket.Region).ListObjectsV2(ctx, &s3.ListObjectsV2Input{
@@ -64,11 +65,11 @@ func (x *checkRun) permissions(ctx context.Context, bucket statebucket.Found, fo
 	})
 	switch {
 	case has && err != nil:
-		x.addCheck(name, Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
+		x.addCheck(name, finding.Unknown, "the permissions could not be simulated (iam:SimulatePrincipalPolicy); the state bucket can't be read, which is expected for callers of a control plane", "")
 	case err != nil:
-		x.addCheck(name, Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
+		x.addCheck(name, finding.Failed, "the state bucket can't be listed: "+err.Error(), "Ask for s3:ListBucket, GetObject, PutObject and DeleteObject on it.")
 	default:
-		x.addCheck(name, OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
+		x.addCheck(name, finding.OK, "the state bucket can be listed; the other permissions could not be simulated (iam:SimulatePrincipalPolicy)", "")
 	}
 }
 

@@ -9,11 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -21,26 +22,26 @@ const admissionPolicy = "admission policy"
 
 // policy checks the admission policy (the file that says who may deploy which stacks) in the control plane's state bucket.
 func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
-	stored, err := objects.Get(ctx, admission.PolicyKey)
+	stored, err := objects.Get(ctx, layout.PolicyKey)
 	var found diag.Diagnostics
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 		found = diag.Diagnostics{policyfile.Missing()}
 	case err != nil:
-		x.addCheck(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
+		x.addCheck(admissionPolicy, finding.Unknown, layout.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
 		return
 	default:
 		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account})
 		found = append(found, policyfile.IAM(x.Config, d.Account).Outdated(ctx, stored.Body)...)
 	}
 	if len(found) == 0 {
-		x.addCheck(admissionPolicy, OK, admission.PolicyKey+" has no errors", "")
+		x.addCheck(admissionPolicy, finding.OK, layout.PolicyKey+" has no errors", "")
 	}
 	for _, problem := range found {
-		verdict := Warning
+		verdict := finding.Warning
 		next := problem.Next
 		if problem.Severity == diag.Error {
-			verdict = Failed
+			verdict = finding.Failed
 			next = "The control plane refuses every deploy. Get the file with `slipway policy show`, correct it, and store it with `slipway policy put FILE`."
 		}
 		x.addCheck(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
@@ -53,14 +54,14 @@ func (x *checkRun) policyWriter(role string, g iampolicy.Grants) {
 	if x.planeBucket == "" {
 		return
 	}
-	object := "arn:" + asset.PartitionOf(x.Config.Region) + ":s3:::" + x.planeBucket + "/" + admission.PolicyKey
+	object := "arn:" + asset.PartitionOf(x.Config.Region) + ":s3:::" + x.planeBucket + "/" + layout.PolicyKey
 	// Without an admission policy, every caller is allowed. Deleting the policy is therefore as dangerous as overwriting it.
 	for _, action := range []string{"s3:PutObject", "s3:DeleteObject"} {
 		reach, _, err := g.Reaches(iampolicy.Call{Action: action, Resource: object, Context: map[string][]string{
 			"aws:ResourceAccount": {x.account}, "aws:PrincipalAccount": {x.account}, "aws:SecureTransport": {"true"},
 		}})
 		if err == nil && reach == iampolicy.Allowed {
-			x.addCheck(executionRole, Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
+			x.addCheck(executionRole, finding.Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
 				"Deny the role changes to the state bucket. `slipway bootstrap` and `slipway onboard --trust "+x.account+"` do that for their roles.")
 			return
 		}
@@ -83,7 +84,7 @@ func (x *checkRun) unboundedIAM(role string, g iampolicy.Grants) {
 		}
 	}
 	if len(open) > 0 {
-		x.addCheck(executionRole, Warning, role+" is allowed "+strings.Join(open, ", ")+" without a permissions boundary on the target, so a stack "+
+		x.addCheck(executionRole, finding.Warning, role+" is allowed "+strings.Join(open, ", ")+" without a permissions boundary on the target, so a stack "+
 			"that is deployed under it can get around the control plane's protection",
 			"Allow these actions only under the condition iam:PermissionsBoundary, or deploy your stacks to other accounts. docs/control-plane/security.md explains why.")
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/lib/version"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
@@ -25,15 +26,15 @@ func (x *checkRun) release(d descriptor.Descriptor) {
 	planeIsOlder := outdated || version.Older(d.Release, x.Release)
 	switch {
 	case planeIsOlder && x.byOtherTool:
-		x.addCheck(name, Warning, detail, "Upgrade the control plane with the tool that has installed it, such as `sam deploy` after `make synth`.")
+		x.addCheck(name, finding.Warning, detail, "Upgrade the control plane with the tool that has installed it, such as `sam deploy` after `make synth`.")
 	case planeIsOlder:
-		x.addCheck(name, Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
+		x.addCheck(name, finding.Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
 	case d.Release == x.Release:
-		x.addCheck(name, OK, "control plane and command line are "+x.Release, "")
+		x.addCheck(name, finding.OK, "control plane and command line are "+x.Release, "")
 	case version.Older(x.Release, d.Release):
-		x.addCheck(name, Warning, detail, "Upgrade the command line to "+d.Release+".")
+		x.addCheck(name, finding.Warning, detail, "Upgrade the command line to "+d.Release+".")
 	default:
-		x.addCheck(name, Warning, detail, "Slipway can't tell which is newer. Upgrade the older one.")
+		x.addCheck(name, finding.Warning, detail, "Slipway can't tell which is newer. Upgrade the older one.")
 	}
 }
 
@@ -61,7 +62,7 @@ func (x *checkRun) concurrency(ctx context.Context, d descriptor.Descriptor) {
 	}
 	now, err := bootstrap.AccountConcurrency(ctx, x.Config)
 	if err != nil {
-		x.addCheck(name, Unknown, "the account's Lambda concurrency can't be read: "+err.Error(), "Ask for lambda:GetAccountSettings.")
+		x.addCheck(name, finding.Unknown, "the account's Lambda concurrency can't be read: "+err.Error(), "Ask for lambda:GetAccountSettings.")
 		return
 	}
 	fitted := descriptor.Descriptor{AccountConcurrency: now}.Limit()
@@ -73,10 +74,10 @@ func (x *checkRun) concurrency(ctx context.Context, d descriptor.Descriptor) {
 	adjust := fmt.Sprintf("With the control plane's release, %s sets the limit to %d.", x.parameterCommand(settings...), fitted)
 	switch {
 	case d.Limit() >= now && d.Limit() > fitted:
-		x.addCheck(name, Warning, detail+", so Lambda will throttle the control plane and your own functions", adjust)
+		x.addCheck(name, finding.Warning, detail+", so Lambda will throttle the control plane and your own functions", adjust)
 	case d.ConcurrencyLimit == 0 && d.Limit() != fitted:
-		x.addCheck(name, Warning, fmt.Sprintf("%s; it was %d when the limit was set", detail, d.AccountConcurrency), adjust)
+		x.addCheck(name, finding.Warning, fmt.Sprintf("%s; it was %d when the limit was set", detail, d.AccountConcurrency), adjust)
 	default:
-		x.addCheck(name, OK, detail, "")
+		x.addCheck(name, finding.OK, detail, "")
 	}
 }

@@ -14,9 +14,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 )
 
 // simulator is a fake of IAM's SimulatePrincipalPolicy that uses the real wire format
@@ -98,12 +99,12 @@ func (s *simulator) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestTheCallersDeployPermissionsAreSimulated(t *testing.T) {
-	plane := controlplane.Descriptor{
+	plane := descriptor.Descriptor{
 		Region: "eu-west-1", Account: "111122223333", StateMachine: "arn:aws:states:eu-west-1:111122223333:stateMachine:slipway-run", Table: "runs",
 		UploadsBucket: "uploads", VaultKey: "arn:aws:kms:eu-west-1:111122223333:key/k",
 	}
 	const user, id = "arn:aws:iam::111122223333:user/me", "AIDACKCEVSQ6C2EXAMPLE"
-	whole := controlplane.CallerPolicy(plane.Scope("slipway"))
+	whole := descriptor.CallerPolicy(plane.Scope("slipway"))
 	without := func(sid string) []iampolicy.Document {
 		return []iampolicy.Document{iampolicy.New(slices.DeleteFunc(slices.Clone(whole.Statement), func(s iampolicy.Statement) bool { return s.Sid == sid })...)}
 	}
@@ -117,18 +118,18 @@ func TestTheCallersDeployPermissionsAreSimulated(t *testing.T) {
 		what     string
 		policies []iampolicy.Document
 		missing  []string
-		verdict  Verdict
+		verdict  finding.Verdict
 		says     []string
 		not      []string
 	}{
-		{"with the callers' policy", []iampolicy.Document{whole}, nil, OK, []string{user + " has the permissions"}, nil},
-		{"with the callers' policy of 0.6.0", without("AssumeReadOnlyRole"), nil, OK, nil, nil},
-		{"with a policy that names the caller", []iampolicy.Document{named}, nil, OK, nil, nil},
-		{"with none", []iampolicy.Document{}, nil, Failed, []string{"ssm:GetParameter", "s3:PutObject", "states:StartExecution", "dynamodb:Query", "kms:GenerateDataKey"}, nil},
-		{"when it may not upload", without("Upload"), nil, Failed, []string{"s3:PutObject", "s3:AbortMultipartUpload"}, []string{"ssm:GetParameter", "states:StartExecution", "dynamodb:"}},
-		{"when it may not list runs", without("ListRuns"), nil, Failed, []string{"dynamodb:Query"}, []string{"dynamodb:GetItem", "s3:"}},
-		{"when it may not seal", without("SealParameters"), nil, Failed, []string{"kms:GenerateDataKey"}, []string{"s3:"}},
-		{"when it depends on where the call comes from", without("StartRuns"), []string{"aws:SourceIp"}, Unknown, []string{"aws:SourceIp"}, []string{"states:StartExecution"}},
+		{"with the callers' policy", []iampolicy.Document{whole}, nil, finding.OK, []string{user + " has the permissions"}, nil},
+		{"with the callers' policy of 0.6.0", without("AssumeReadOnlyRole"), nil, finding.OK, nil, nil},
+		{"with a policy that names the caller", []iampolicy.Document{named}, nil, finding.OK, nil, nil},
+		{"with none", []iampolicy.Document{}, nil, finding.Failed, []string{"ssm:GetParameter", "s3:PutObject", "states:StartExecution", "dynamodb:Query", "kms:GenerateDataKey"}, nil},
+		{"when it may not upload", without("Upload"), nil, finding.Failed, []string{"s3:PutObject", "s3:AbortMultipartUpload"}, []string{"ssm:GetParameter", "states:StartExecution", "dynamodb:"}},
+		{"when it may not list runs", without("ListRuns"), nil, finding.Failed, []string{"dynamodb:Query"}, []string{"dynamodb:GetItem", "s3:"}},
+		{"when it may not seal", without("SealParameters"), nil, finding.Failed, []string{"kms:GenerateDataKey"}, []string{"s3:"}},
+		{"when it depends on where the call comes from", without("StartRuns"), []string{"aws:SourceIp"}, finding.Unknown, []string{"aws:SourceIp"}, []string{"states:StartExecution"}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			iam := &simulator{T: t, policies: map[string][]iampolicy.Document{user: c.policies}, missing: c.missing}
@@ -170,8 +171,8 @@ func TestARoleThatTheSimulatorCannotFindGetsTheFallbackCheck(t *testing.T) {
 		}},
 		account: "111122223333", arn: "arn:aws:sts::111122223333:assumed-role/deploy/me", userID: "AROAEXAMPLE:me",
 	}
-	x.permissions(t.Context(), statebucket.Found{}, false, controlplane.Descriptor{Region: "eu-west-1", Account: "111122223333", Table: "runs", UploadsBucket: "u"}, true)
-	if len(x.checks) != 1 || x.checks[0].Verdict != Unknown || !strings.Contains(x.checks[0].Detail, "iam:SimulatePrincipalPolicy") {
+	x.permissions(t.Context(), statebucket.Found{}, false, descriptor.Descriptor{Region: "eu-west-1", Account: "111122223333", Table: "runs", UploadsBucket: "u"}, true)
+	if len(x.checks) != 1 || x.checks[0].Verdict != finding.Unknown || !strings.Contains(x.checks[0].Detail, "iam:SimulatePrincipalPolicy") {
 		t.Errorf("it says %+v", x.checks)
 	}
 }

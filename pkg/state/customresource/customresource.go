@@ -6,8 +6,8 @@ import (
 	"reflect"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -17,7 +17,7 @@ const ServiceToken = "ServiceToken"
 // HandlerChanges reports whether an update changes the ServiceToken or the type name of a custom resource. The type name matters because
 // many handlers choose what to do by that name. The argument was is the resource's entry in the state before the update, and may be nil.
 func HandlerChanges(was *state.Resource, typeName string, properties map[string]any) bool {
-	if was == nil || !template.IsCustomResource(was.ResourceType) || !template.IsCustomResource(typeName) {
+	if was == nil || !resourcetype.IsCustom(was.ResourceType) || !resourcetype.IsCustom(typeName) {
 		return false
 	}
 	token, known := was.Properties[ServiceToken] // If the resource was imported, its entry in the state may have no ServiceToken.
@@ -39,7 +39,7 @@ func StackID(r *state.Resource) string {
 
 // SetStackID records the StackId of a custom resource. It ignores other resources, and an empty ID.
 func SetStackID(r *state.Resource, id string) {
-	if id == "" || !template.IsCustomResource(r.ResourceType) {
+	if id == "" || !resourcetype.IsCustom(r.ResourceType) {
 		return
 	}
 	raw, _ := json.Marshal(id) // a string can always be encoded

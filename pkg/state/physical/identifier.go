@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -93,9 +94,9 @@ func keysAsWritten(region string, r *state.Resource) []string {
 		// Many stacks may declare this setting. For example, the CDK adds API Gateway's account settings to every stack with an API.
 		return nil
 	}
-	prefix := resourcetype.Canonical(r.ResourceType) + " " + state.Region(region) + " "
+	prefix := resourcetype.Canonical(r.ResourceType) + " " + partition.Region(region) + " "
 	var keys []string
-	for _, s := range slot.Of(state.Region(region), r.ResourceType, r.ResolvedProperties()) {
+	for _, s := range slot.Of(partition.Region(region), r.ResourceType, r.ResolvedProperties()) {
 		if s.Shared {
 			return nil
 		}

@@ -146,7 +146,7 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 
 // listPrefixed returns the stacks that have the given file under an account's prefix, and the ETag of each file.
 func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (all []runlog.StateAddress, etags []string, _ error) {
-	base := b.Prefix() + "/" + state.AccountsFolder + "/"
+	base := b.Prefix() + "/" + layout.AccountsFolder + "/"
 	prefix := base
 	if account != "" {
 		prefix += account + "/" + name

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -24,7 +24,7 @@ type exportedFile struct {
 // exportedKey returns the object key of the exportedFile. Unlike the state's key, it always includes the account, so it stays the same when
 // the state is moved to the account's prefix.
 func (f Files) exportedKey() string {
-	return layout.Exported.Key(f.Account, state.Region(f.Region), f.Name)
+	return layout.Exported.Key(f.Account, partition.Region(f.Region), f.Name)
 }
 
 // ExportedTo returns the ID of the CloudFormation stack that this stack was last exported to, or "".

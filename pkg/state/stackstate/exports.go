@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -16,7 +17,7 @@ import (
 // reads.
 func (f Files) UpdateExports(ctx context.Context, commandRegion string, exports map[string]any) error {
 	err := f.store.UpdateExports(ctx, f.Region, f.Name, f.Region, exports)
-	if commandRegion == "" || state.Region(commandRegion) == state.Region(f.Region) {
+	if commandRegion == "" || partition.Region(commandRegion) == partition.Region(f.Region) {
 		return err
 	}
 	return errors.Join(err, f.store.UpdateExports(ctx, commandRegion, f.Name, f.Region, exports))
@@ -32,7 +33,7 @@ type scopedStore struct {
 // accountStores returns the stores that can hold stacks in f's account. If sameRegion is true, a search of these stores excludes other
 // regions.
 func (f Files) accountStores(sameRegion bool) []scopedStore {
-	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == state.Region(f.Region) }
+	regionFits := func(ref state.Ref) bool { return !sameRegion || ref.Region == partition.Region(f.Region) }
 	inRegion := func(_ context.Context, ref state.Ref) (bool, error) { return regionFits(ref), nil }
 	inAccount := func(ctx context.Context, ref state.Ref) (bool, error) {
 		other, err := f.bucket.belongsToOtherAccount(ctx, f.Account, ref)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -40,7 +41,7 @@ func (f Files) Refactoring(ctx context.Context) (bool, error) {
 	return moving[f.ref()], err
 }
 
-func (f Files) ref() state.Ref { return state.Ref{Stack: f.Name, Region: state.Region(f.Region)} }
+func (f Files) ref() state.Ref { return state.Ref{Stack: f.Name, Region: partition.Region(f.Region)} }
 
 // AheadOfEnd prefetches the files that a run reads when it finishes.
 func (f Files) AheadOfEnd(ctx context.Context) context.Context {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -28,7 +29,7 @@ type movesFile struct {
 }
 
 func (b Bucket) movesKey(stack runlog.StackRef) string {
-	return layout.MoveHistory.Key(b.Prefix(), stack.Account, state.Region(stack.Region), state.OutermostStack(stack.Name))
+	return layout.MoveHistory.Key(b.Prefix(), stack.Account, partition.Region(stack.Region), state.OutermostStack(stack.Name))
 }
 
 // Moves returns what the bucket remembers about the addresses of a stack and its nested stacks. After an error it is empty.

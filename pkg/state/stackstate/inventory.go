@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -88,7 +88,7 @@ func (f Files) Family(ctx context.Context) ([]Listed, error) {
 	}
 	all, _ := f.bucket.byStack(infos)
 	all = slices.DeleteFunc(all, func(l Listed) bool {
-		return l.Region != state.Region(f.Region) || l.Name != f.Name && !strings.HasPrefix(l.Name, f.Name+"~")
+		return l.Region != partition.Region(f.Region) || l.Name != f.Name && !strings.HasPrefix(l.Name, f.Name+"~")
 	})
 	for i := range all {
 		all[i].Account = f.Account
@@ -105,7 +105,7 @@ func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) 
 	for _, info := range infos {
 		var at runlog.StateAddress
 		parts := strings.Split(strings.TrimPrefix(info.Key, prefix), "/")
-		if len(parts) > 2 && parts[0] == state.AccountsFolder {
+		if len(parts) > 2 && parts[0] == layout.AccountsFolder {
 			at.Account = parts[1]
 			at.AccountPrefix = true
 			parts = parts[2:]

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -28,7 +29,7 @@ import (
 // empty, Locate still returns the address of such a state, but Occupant returns an error that asks the user for the account.
 func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
 	at := runlog.StateAddress{StackRef: ref}
-	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == state.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
+	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == layout.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
 		return at, diag.Diagnostics{{
 			Severity: diag.Error, Code: "invalid_stack_name", Summary: fmt.Sprintf("%q does not name a stack", state.Printable(ref.String())),
 			Next: "Check the stack's name, account and region.",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -194,7 +195,7 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 		for _, info := range infos {
 			rest := strings.TrimPrefix(info.Key, oldBase)
 			parts := strings.SplitN(rest, "/", 3)
-			if len(parts) < 3 || state.OutermostStack(parts[0]) != from.Name || parts[1] != state.Region(from.Region) ||
+			if len(parts) < 3 || state.OutermostStack(parts[0]) != from.Name || parts[1] != partition.Region(from.Region) ||
 				strings.HasPrefix(info.Key, from.store.QueuePrefix(parts[0], parts[1])) || info.Key == from.LockKey() {
 				continue
 			}

@@ -19,7 +19,7 @@ import (
 func TestAMoveDeletesNoEventsWhoseCopyIsNotStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, h := occupied(t)
-		events := layout.DeploymentEvents.Key(state.DefaultPrefix, "web", region, "earlier")
+		events := layout.DeploymentEvents.Key(layout.DefaultPrefix, "web", region, "earlier")
 		_, err := f.store.Objects.Put(t.Context(), events, []byte("{}\n"), objectstore.Condition{})
 		f.check(err)
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -15,7 +16,7 @@ import (
 func (f Files) Snapshot(ctx context.Context) {
 	ctx = objectstore.Snapshot(ctx)
 	objects := f.store.Objects
-	index := layout.DeploymentIndex.Key(strings.TrimSuffix(keyBase(f.store, (*state.Store).StateKey), "/"), f.Name, state.Region(f.Region))
+	index := layout.DeploymentIndex.Key(strings.TrimSuffix(keyBase(f.store, (*state.Store).StateKey), "/"), f.Name, partition.Region(f.Region))
 	for _, started := range []context.Context{
 		f.AheadOfPlan(ctx), f.AheadOfFirstDeploy(ctx),
 		ahead.Read(ctx, objects, f.LockKey(), f.store.ExportsKey(f.Region), index), ahead.List(ctx, objects, f.QueuePrefix()),

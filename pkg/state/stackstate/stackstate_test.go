@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -379,7 +380,7 @@ func TestADelayedMoverDoesNotChangeTheMovedStack(t *testing.T) {
 							h.Moving = []runlog.StackRef{web(dev)}
 							f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 							for key := range f.contents() {
-								if strings.Contains(key, state.AccountsFolder) {
+								if strings.Contains(key, layout.AccountsFolder) {
 									change(f, key)
 								}
 							}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -108,7 +109,7 @@ func (h *History) Load(ctx context.Context, i, further int) (Snapshot, error) {
 		return snap, nil
 	}
 	// As in state.Store.Load, the stack's name and region come from the object's key, not from its content.
-	rec.StackName, rec.Region = h.files.Name, state.Region(h.files.Region)
+	rec.StackName, rec.Region = h.files.Name, partition.Region(h.files.Region)
 	snap.Record = rec
 	digest, err := state.Digest(rec)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 func TestTheRedactorMasksByValue(t *testing.T) {
@@ -58,7 +60,7 @@ func TestEverySecretOfTheMinimumLengthIsRedacted(t *testing.T) {
 
 func TestPathsAreReadAsTheyAreWritten(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p := Path(rapid.SliceOfN(rapid.StringMatching(`[a-z.~0-1]{1,4}`), 1, 5).Draw(t, "path"))
+		p := jsonvalue.Path(rapid.SliceOfN(rapid.StringMatching(`[a-z.~0-1]{1,4}`), 1, 5).Draw(t, "path"))
 		if got := ParsePath(p.Key()); !reflect.DeepEqual(got, p) {
 			t.Fatalf("%q is read as %q", p, got)
 		}
@@ -67,13 +69,13 @@ func TestPathsAreReadAsTheyAreWritten(t *testing.T) {
 
 func TestReplaceCopiesAlongThePath(t *testing.T) {
 	in := map[string]any{"a": []any{map[string]any{"b": "x"}, "y"}, "c": "z"}
-	out := ReplaceIn(in, Path{"a", "0", "b"}, "new")
+	out := jsonvalue.ReplaceIn(in, jsonvalue.Path{"a", "0", "b"}, "new")
 	want := map[string]any{"a": []any{map[string]any{"b": "new"}, "y"}, "c": "z"}
 	if !reflect.DeepEqual(out, want) || in["a"].([]any)[0].(map[string]any)["b"] != "x" {
 		t.Errorf("%v of %v", out, in)
 	}
-	for _, p := range []Path{{"a", "2"}, {"a", "-1"}, {"a", "x"}, {"d"}, {"c", "d"}} {
-		if out := ReplaceIn(in, p, "new"); !reflect.DeepEqual(out, in) {
+	for _, p := range []jsonvalue.Path{{"a", "2"}, {"a", "-1"}, {"a", "x"}, {"d"}, {"c", "d"}} {
+		if out := jsonvalue.ReplaceIn(in, p, "new"); !reflect.DeepEqual(out, in) {
 			t.Errorf("%v was put there: %v", p, out)
 		}
 	}

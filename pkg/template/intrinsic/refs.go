@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/budget"
 )
@@ -138,7 +139,7 @@ func (e *evaluation) attribute(name, attr, path string) any {
 		}
 	}
 	v, ok := Attribute(e.scope, r, attr)
-	if !ok && e.scope.Pseudo.Simulated && template.IsCustomResource(r.Type) {
+	if !ok && e.scope.Pseudo.Simulated && resourcetype.IsCustom(r.Type) {
 		// The sandbox's handler returns only the attributes that the template has read so far. This is the value that it would return.
 		return madeup.From(r.PhysicalID, attr)
 	}
@@ -152,7 +153,7 @@ func (e *evaluation) attribute(name, attr, path string) any {
 func (e *evaluation) failOnAttribute(name string, r Resource, attr, path string) any {
 	detail := "it is not recorded and can't be derived"
 	next := ""
-	if template.IsCustomResource(r.Type) {
+	if resourcetype.IsCustom(r.Type) {
 		detail = "the last response of its handler lacked that field"
 		next = "Make the handler return the field for an Update too, and change a property of " + name + " so that it gets one. " +
 			"Or deploy with --recreate " + name + " --force-stateful-recreation. That sends the handler a Delete, which may remove what it manages, " +
@@ -181,7 +182,7 @@ func (e *evaluation) predictAttribute(name, attr string, fallback any) any {
 	if declared == nil || declared.Properties[attr] == nil || e.predictionDepth == maxPredictionDepth {
 		return fallback
 	}
-	if template.IsCustomResource(declared.Type) {
+	if resourcetype.IsCustom(declared.Type) {
 		return fallback // a custom resource's attributes come from its handler, not from its properties
 	}
 	key := name + "." + attr

@@ -22,7 +22,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
@@ -32,6 +31,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -116,7 +116,7 @@ func (a *account) submitLargeAsset(u *user) {
 
 // asCaller returns the release's client of the control plane, for the queries that only the console or another caller would send.
 func (a *account) asCaller(ctx context.Context) plane.Capabilities {
-	return must(remote.Open(ctx, fakeplane.Config(a), controlplane.DefaultName)).Capabilities()
+	return must(remote.Open(ctx, fakeplane.Config(a), descriptor.DefaultName)).Capabilities()
 }
 
 // watchOnce runs `slipway watch` until its first deploy has ended.
@@ -152,7 +152,7 @@ const fetchedKey = "fetched.json"
 
 // requestApprovals starts `slipway deploy` and `slipway state rm`, and leaves both waiting for approval. The deploy supersedes an earlier one.
 func (a *account) requestApprovals(ctx context.Context, u *user, runs runlog.Store) {
-	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, admission.PolicyKey)).Body))
+	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, layout.PolicyKey)).Body))
 	rule := policy.Rules[0]
 	rule.Name = "with approval"
 	rule.Stacks = []string{"reviewed", "throttled"}
@@ -183,10 +183,10 @@ func (a *account) requestApprovals(ctx context.Context, u *user, runs runlog.Sto
 // install writes the control plane's descriptor and its admission policy, which says who may deploy which stacks. The policy has the rules
 // that `bootstrap` writes, plus three more. It freezes the stack "frozen" for 100 years.
 func (a *account) install(ctx context.Context, u *user) {
-	name := controlplane.DescriptorParameter(controlplane.DefaultName)
+	name := descriptor.Parameter(descriptor.DefaultName)
 	a.With(func(c *fakeaws.Contents) {
-		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: toJSON(controlplane.Descriptor{
-			Version: controlplane.DescriptorVersion, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: toJSON(descriptor.Descriptor{
+			Version: descriptor.Version, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 			StateMachine: fakeplane.RunMachine, RolloutStateMachine: fakeplane.RolloutMachine, Table: fakeplane.Table,
 			StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region, UploadsBucket: fakeplane.UploadsBucket,
 			VaultKey: fakeplane.VaultKey, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
@@ -194,7 +194,7 @@ func (a *account) install(ctx context.Context, u *user) {
 		})}
 	})
 	must(bootstrap.WritePolicy(ctx, a.state, releases.Role(fakeaws.Account)))
-	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, admission.PolicyKey)).Body))
+	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, layout.PolicyKey)).Body))
 	policy.Rules = append(policy.Rules, admission.Rule{
 		Name: "other accounts", Principals: []string{fakeaws.UserID}, Stacks: []string{"partner*", "service"},
 		Accounts: []string{releases.StagingAccount, releases.PartnerAccount}, Commands: []string{"deploy", "destroy", "approve"},
@@ -216,7 +216,7 @@ func (a *account) install(ctx context.Context, u *user) {
 func (a *account) putPolicy(ctx context.Context, policy admission.Policy) {
 	id := `"` + fakeaws.UserID + `"`
 	text := strings.ReplaceAll(toJSON(policy), id, "/* "+fakeaws.UserARN+" */ "+id)
-	must(a.state.Put(ctx, admission.PolicyKey, []byte(text), objectstore.Condition{}))
+	must(a.state.Put(ctx, layout.PolicyKey, []byte(text), objectstore.Condition{}))
 }
 
 // findDrift deletes a resource outside Slipway, and runs a drift check that finds it.

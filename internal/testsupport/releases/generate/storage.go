@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/setup/planecode"
 )
@@ -47,5 +47,5 @@ func (a *account) uploadFunctionCode(ctx context.Context, u *user) {
 	stack := must(assembly.Read(u.path("project/apps/plane"))).Stacks[0]
 	clients := &accounts.Accounts{Base: fakeplane.Config(a), Own: fakeaws.Account, Clock: clock.Real{}, Direct: true}
 	env := asset.Env{Account: fakeaws.Account, Region: fakeaws.Region}
-	check(planecode.Upload(ctx, stack, controlplane.DefaultName, env, clients.AssetBuckets()))
+	check(planecode.Upload(ctx, stack, descriptor.DefaultName, env, clients.AssetBuckets()))
 }

@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -46,7 +47,7 @@ type Claim struct {
 
 // Export returns a claim on an export.
 func Export(region, name string, mode Mode) Claim {
-	return Claim{Key: "export/" + state.Region(region) + "/" + name, Mode: mode, Subject: "the export " + name}
+	return Claim{Key: "export/" + partition.Region(region) + "/" + name, Mode: mode, Subject: "the export " + name}
 }
 
 // Claimant is the run of an outermost stack. It also holds the claims of its nested stacks, because it can roll them back.

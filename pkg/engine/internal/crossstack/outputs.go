@@ -3,6 +3,7 @@ package crossstack
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -17,7 +18,7 @@ type Output struct {
 
 // OutputName returns the name of an output in an Export or an Import. No export can have such a name.
 func OutputName(o Output) string {
-	return outputPrefix + strings.Join([]string{o.Stack, state.Region(o.Region), o.Name, o.Account}, "|")
+	return outputPrefix + strings.Join([]string{o.Stack, partition.Region(o.Region), o.Name, o.Account}, "|")
 }
 
 // ParseOutput is the inverse of OutputName. It returns false for the name of an export.

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -91,31 +92,31 @@ func (w *world) execute(name, runID string) {
 	defer delete(w.running, name)
 	in := run.PlannerInput{Action: run.ActionOpen, RunID: runID, Execution: name, Proceed: true}
 	for range maxCalls {
-		var step run.Step
-		if !w.invoke(functionroles.Planner, w.engine.HandlePlanner, in, &step) {
+		var current step.Step
+		if !w.invoke(functionroles.Planner, w.engine.HandlePlanner, in, &current) {
 			w.dead = append(w.dead, run.SettleInput{Action: run.ActionSettle, RunID: in.RunID, Asked: &run.SettleOrder{Dead: name}})
 			return
 		}
-		in = run.PlannerInput{Action: run.ActionNext, RunID: step.RunID, Decision: step.Decision, Execution: name, Proceed: true}
-		switch step.Kind {
-		case run.StepEnded, run.StepRefused:
+		in = run.PlannerInput{Action: run.ActionNext, RunID: current.RunID, Decision: current.Decision, Execution: name, Proceed: true}
+		switch current.Kind {
+		case step.Ended, step.Refused:
 			return
-		case run.StepOpen:
+		case step.Open:
 			in.Action = run.ActionOpen
 			in.Decision = 0
-		case run.StepDone:
+		case step.Done:
 			in.Action = run.ActionClose
 			in.Decision = 0
-		case run.StepWait:
-			w.clock.Advance(time.Duration(step.Seconds) * time.Second)
-		case run.StepWave:
-			w.executeWave(step)
+		case step.Wait:
+			w.clock.Advance(time.Duration(current.Seconds) * time.Second)
+		case step.Wave:
+			w.executeWave(current)
 		}
 	}
 	w.Fatalf("execution %s still runs after %d invocations, want it to end", name, maxCalls)
 }
 
-func (w *world) executeWave(step run.Step) {
+func (w *world) executeWave(step step.Step) {
 	w.Helper()
 	for _, it := range step.Items {
 		if it.Kind == "stack" {

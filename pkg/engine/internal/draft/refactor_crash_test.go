@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -22,7 +21,7 @@ func (w *world) deployWithMove(o request.Options) runlog.Header {
 		To: moves.Resource{Stack: "Second", LogicalID: "Files", Type: "AWS::S3::Bucket"},
 	}
 	h, err := w.engine.Submit(w.Context(), request.Request{
-		Version: run.RequestVersion, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: runlog.CommandDeploy, Caller: "me@host",
+		Version: request.Version, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: runlog.CommandDeploy, Caller: "me@host",
 		Region: region, CreatedAt: w.clock.Now(), ShowPlan: true, Options: o, Moves: request.Moves{Links: []moves.Link{link}},
 		Stacks: []request.Stack{w.stack("First", resources(object{"Rest": bucket("rest")})), w.stack("Second", resources(object{"Files": bucket("logs")}))},
 	})

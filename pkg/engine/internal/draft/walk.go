@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -259,12 +260,12 @@ func (d *Stack) Resolve(ctx context.Context, want *Resource) error {
 	want.Plaintext = diff.WithStackTags(want.Schema, collections.Merge(properties), d.Requested.Tags)
 	recorded := maps.Clone(want.Plaintext)
 	for _, m := range marks {
-		value, there := secret.At(want.Plaintext, m.Path)
+		value, there := jsonvalue.At(want.Plaintext, m.Path)
 		if m.Past || !there {
 			continue
 		}
-		want.Marks, recorded = append(want.Marks, m), secret.ReplaceIn(recorded, m.Path, secret.Masked(value))
-		if want.Digests[secret.Path(m.Path).Key()], err = d.Places.Digest(ctx, want.LogicalID, m); err != nil {
+		want.Marks, recorded = append(want.Marks, m), jsonvalue.ReplaceIn(recorded, m.Path, secret.Masked(value))
+		if want.Digests[jsonvalue.Path(m.Path).Key()], err = d.Places.Digest(ctx, want.LogicalID, m); err != nil {
 			return err
 		}
 	}
@@ -287,7 +288,7 @@ func (d *Stack) Readable(want *Resource, r *state.Resource) intrinsic.Resource {
 	seen := diff.Readable(r)
 	seen.Attributes = collections.Merge(seen.Attributes, want.Hidden)
 	for _, name := range want.Read {
-		_, there := secret.At(r.Attributes, strings.Split(name, "."))
+		_, there := jsonvalue.At(r.Attributes, strings.Split(name, "."))
 		missing := !there && r.Attributes[name] == nil && resourcetype.IsBuiltIn(want.Type)
 		if missing || d.awaitsProperty(want, seen, name) || (secrets.HasMask(r.Attributes[name]) && !d.Applied) {
 			seen.Attributes[name] = intrinsic.Unknown{Refs: []string{want.LogicalID + "." + name}}

@@ -143,7 +143,7 @@ func (w *world) submit(command runlog.Command, options request.Options, stacks .
 	w.runs++
 	w.clock.Advance(time.Second)
 	h, err := w.engine.Submit(w.Context(), request.Request{
-		Version: run.RequestVersion, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: command, Caller: "me@host",
+		Version: request.Version, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: command, Caller: "me@host",
 		Region: region, CreatedAt: w.clock.Now(), Options: options, Stacks: stacks,
 	})
 	w.must(err)

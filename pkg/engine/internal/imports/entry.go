@@ -141,7 +141,7 @@ func (q *Search) HasSecret(name string) bool {
 	value := q.want.Plaintext[name]
 	for _, at := range q.plain {
 		if at.Path[0] == name {
-			value = secret.Replace(value, at.Path[1:], at.Value)
+			value = jsonvalue.Replace(value, at.Path[1:], at.Value)
 		}
 	}
 	return secret.HasReference(value) || q.draft.ReadsMasked(q.want, name) ||
@@ -161,9 +161,9 @@ func (q *Search) maybeSecret(name string) bool {
 // or an unknown part.
 func (q *Search) masked(r *state.Resource, f *found) (observed, attributes map[string]any) {
 	hidden := slices.Clone(q.hidden)
-	secrets.EachText(r.Properties, nil, func(at secret.Path, text string) {
+	secrets.EachText(r.Properties, nil, func(at jsonvalue.Path, text string) {
 		if (text == secret.Mask || secret.HasReference(text)) && q.HasSecret(at[0]) {
-			live, _ := secret.At(f.Properties, at)
+			live, _ := jsonvalue.At(f.Properties, at)
 			hidden = append(hidden, live)
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -66,7 +67,7 @@ func (a *Adopter) Own(ctx context.Context, d *draft.Stack, id string, r *state.R
 			return err
 		}
 	}
-	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
+	here := state.Ref{Stack: d.Name, Region: partition.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
 			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan STACK RESOURCE`."

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -71,7 +72,7 @@ func (a *Adopter) Search(ctx context.Context, d *draft.Stack, want *draft.Resour
 	q.Described = physical.Described{Type: want.Schema, Account: d.Account, Region: d.Region, Properties: known}
 	q.plain = secrets.PlainReferences(ctx, a.secrets, where, want.Record.Properties)
 	for _, m := range want.Marks {
-		value, _ := secret.At(want.Plaintext, m.Path)
+		value, _ := jsonvalue.At(want.Plaintext, m.Path)
 		q.hidden = append(q.hidden, value)
 		for _, name := range m.Secrets {
 			q.hidden = append(q.hidden, d.Input.Scope.Parameters[name])

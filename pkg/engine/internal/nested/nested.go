@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -45,7 +46,7 @@ func RunOf(parent, salt, token string) string {
 
 // PhysicalID returns the physical ID that a nested stack has in its parent's state (docs/maintainers/state-format.md#nested-stacks).
 func PhysicalID(parent runlog.StackRef, logicalID string) string {
-	return fmt.Sprintf("arn:cdkd-local:%s:%s:nested-stack/%s/%s", state.Region(parent.Region), parent.Account, parent.Name, logicalID)
+	return fmt.Sprintf("arn:cdkd-local:%s:%s:nested-stack/%s/%s", partition.Region(parent.Region), parent.Account, parent.Name, logicalID)
 }
 
 // nameOf returns the name of the nested stack with the given physical ID. It returns false if the ID has another format.

@@ -7,10 +7,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -59,8 +59,8 @@ func (planner Planner) evaluateOutputs(ctx context.Context, stack runlog.StackRe
 
 // restoreReferences returns recorded with the dynamic references of wanted in place of the values that they currently resolve to.
 func (planner Planner) restoreReferences(ctx context.Context, stack runlog.StackRef, recorded, wanted map[string]any) (_ map[string]any, found []state.Resolved) {
-	current := func(at secret.Path, ref intrinsic.DynamicReference) (string, bool) {
-		old, _ := secret.At(recorded, at)
+	current := func(at jsonvalue.Path, ref intrinsic.DynamicReference) (string, bool) {
+		old, _ := jsonvalue.At(recorded, at)
 		if text, ok := old.(string); !ok || strings.Contains(text, ref.Text) {
 			return "", false
 		}
@@ -69,8 +69,8 @@ func (planner Planner) restoreReferences(ctx context.Context, stack runlog.Stack
 		return value, err == nil
 	}
 	for _, at := range secrets.PlainReferencesWith(wanted, current) {
-		if old, _ := secret.At(recorded, at.Path); old == at.Value {
-			recorded = secret.ReplaceIn(recorded, at.Path, at.Text)
+		if old, _ := jsonvalue.At(recorded, at.Path); old == at.Value {
+			recorded = jsonvalue.ReplaceIn(recorded, at.Path, at.Text)
 			found = append(found, at)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
@@ -353,7 +354,7 @@ func (c *comparison) judgedState() *state.Record {
 func redactedIn(result diff.Result, id string) map[string]any {
 	properties := result.Desired[id]
 	for _, path := range result.SecretPaths(id) {
-		properties = secret.ReplaceIn(properties, path, secret.Mask)
+		properties = jsonvalue.ReplaceIn(properties, path, secret.Mask)
 	}
 	return properties
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -61,7 +62,7 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 		n := nestedStack{logicalID: id}
 		diags = append(diags, n.readTopics(result.Desired[id], result.SecretPaths(id), v.Stack.NotificationARNs)...)
 		diags = append(diags, n.readInputs(result.Desired[id], result.SecretPaths(id))...)
-		if !slices.ContainsFunc(result.SecretPaths(id), func(p secret.Path) bool { return p[0] == "TemplateURL" }) {
+		if !slices.ContainsFunc(result.SecretPaths(id), func(p jsonvalue.Path) bool { return p[0] == "TemplateURL" }) {
 			n.url, _ = result.Desired[id]["TemplateURL"].(string)
 			_, n.urlPending = result.Desired[id]["TemplateURL"].(intrinsic.Unknown)
 		}
@@ -83,9 +84,9 @@ func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]neste
 
 // readInputs reads the tags and parameters from the resolved properties of a nested stack. It treats a secret as unknown, because the
 // nested template may use the value anywhere and need not declare the parameter NoEcho.
-func (n *nestedStack) readInputs(properties map[string]any, secrets []secret.Path) diag.Diagnostics {
+func (n *nestedStack) readInputs(properties map[string]any, secrets []jsonvalue.Path) diag.Diagnostics {
 	hidden := func(name string) bool {
-		return slices.ContainsFunc(secrets, func(p secret.Path) bool {
+		return slices.ContainsFunc(secrets, func(p jsonvalue.Path) bool {
 			return p[0] == "Parameters" && (len(p) == 1 || p[1] == name)
 		})
 	}
@@ -136,8 +137,8 @@ func passedAsBefore(id string, parameters []string, changes []diff.Change) []str
 }
 
 // readTopics reads the NotificationARNs of a nested stack. They are stored in its request, so they must not be secret.
-func (n *nestedStack) readTopics(properties map[string]any, secrets []secret.Path, inherited []string) diag.Diagnostics {
-	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
+func (n *nestedStack) readTopics(properties map[string]any, secrets []jsonvalue.Path, inherited []string) diag.Diagnostics {
+	if slices.ContainsFunc(secrets, func(p jsonvalue.Path) bool { return p[0] == "NotificationARNs" }) {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "invalid_nested_stack", LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
 			Summary: "the topics of a nested stack can't be derived from a secret", Next: "Pass the value as one of its Parameters.",

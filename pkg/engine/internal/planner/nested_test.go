@@ -8,11 +8,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -22,7 +22,7 @@ func TestWhatAParentPasses(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		properties map[string]any
-		secrets    []secret.Path
+		secrets    []jsonvalue.Path
 		known      map[string]string
 		unknown    []string
 		tags       map[string]string
@@ -38,13 +38,13 @@ func TestWhatAParentPasses(t *testing.T) {
 		{
 			name:       "a secret of its own, and what the record holds in place of one",
 			properties: map[string]any{"Parameters": map[string]any{"A": "hidden", "B": "b", "C": "is ***"}},
-			secrets:    []secret.Path{{"Parameters", "A"}, {"TemplateURL"}},
+			secrets:    []jsonvalue.Path{{"Parameters", "A"}, {"TemplateURL"}},
 			known:      map[string]string{"B": "b"}, unknown: []string{"A", "C"},
 		},
 		{
 			name:       "everything from a secret",
 			properties: map[string]any{"Parameters": map[string]any{"A": "hidden", "B": "b"}},
-			secrets:    []secret.Path{{"Parameters"}},
+			secrets:    []jsonvalue.Path{{"Parameters"}},
 			known:      map[string]string{}, unknown: []string{"A", "B"},
 		},
 		{name: "parameters that are not known at all", properties: map[string]any{"Parameters": unknown}, undecided: true},

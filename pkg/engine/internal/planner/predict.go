@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -258,7 +259,7 @@ func (pr *prediction) compareNested(parent *Stack, id string, soFar diff.Result,
 	parameters := map[string]predicted{}
 	next := nextRevisionsIn(soFar, parent.input.Record, pr.standIns[parent])
 	for name, value := range passed {
-		hidden := slices.ContainsFunc(soFar.SecretPaths(id), func(p secret.Path) bool { return p[0] == "Parameters" && (len(p) == 1 || p[1] == name) })
+		hidden := slices.ContainsFunc(soFar.SecretPaths(id), func(p jsonvalue.Path) bool { return p[0] == "Parameters" && (len(p) == 1 || p[1] == name) })
 		switch refs := intrinsic.HasUnknown(value); {
 		case len(refs) > 0:
 			parameter := pr.unknown(parent, soFar, refs)

@@ -21,7 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -138,7 +137,7 @@ func pendingSecrets(declared *template.Resource, resolved map[string]any) []any 
 		if _, unknown := leaf.(intrinsic.Unknown); !unknown {
 			return
 		}
-		expression, found := secret.At(declared.Properties, at)
+		expression, found := jsonvalue.At(declared.Properties, at)
 		if !found { // The path leads through a function.
 			expression = declared.Properties[at[0]]
 		}

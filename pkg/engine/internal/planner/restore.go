@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
@@ -165,7 +166,7 @@ func (c *comparison) pinReferences(version map[string][]state.Resolved) {
 		}
 		sent := current.ResolvedProperties()
 		for _, was := range version[id] {
-			if now, _ := secret.At(sent, was.Path); now != was.Value {
+			if now, _ := jsonvalue.At(sent, was.Path); now != was.Value {
 				c.rewrites = append(c.rewrites, SlotEdit{LogicalID: id, Rewrite: was.Path[0]})
 			}
 		}

@@ -69,7 +69,7 @@ func nextRevisionsIn(result diff.Result, rec *state.Record, foreign map[string]a
 			continue // The values stay unknown.
 		}
 		for _, m := range marks {
-			properties = secret.ReplaceIn(properties, m.Path, secret.Mask)
+			properties = jsonvalue.ReplaceIn(properties, m.Path, secret.Mask)
 		}
 		next.properties[id] = properties
 	}

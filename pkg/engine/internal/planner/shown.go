@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // ViewsToStore returns what a plan run stores: the plans that users see, and the data against which a later run is checked.
@@ -68,7 +68,7 @@ func (p *Stack) deletions() []plancheck.Deletion {
 func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []string) {
 	began, _, _ := strings.Cut(req.RunID, "-")
 	for _, old := range pending {
-		unforeseen := old.Remnant || template.IsCustomResource(old.Resource.ResourceType)
+		unforeseen := old.Remnant || resourcetype.IsCustom(old.Resource.ResourceType)
 		if unforeseen && strings.HasPrefix(old.RunID, began+"-") {
 			ids = append(ids, old.Resource.PhysicalID)
 		}

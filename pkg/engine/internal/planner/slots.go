@@ -9,10 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // wantedSlot is a resource of the template, with the data that decisions about slots need.
@@ -86,7 +86,7 @@ func newStackSlots(ref runlog.StackRef, record *state.Record, wanted map[string]
 
 // addNames adds the names by which a slot can refer to a resource.
 func addNames(to map[string]bool, r *state.Resource) {
-	if slot.Occupies(r.ResourceType) || template.IsCustomResource(r.ResourceType) {
+	if slot.Occupies(r.ResourceType) || resourcetype.IsCustom(r.ResourceType) {
 		return // A bucket's policy has the physical ID of the bucket, and so may the custom resource that empties it.
 	}
 	to[r.PhysicalID] = true

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
@@ -207,7 +208,7 @@ func (p *Stack) shownSSM() map[string]string {
 // ssmValuesOf returns diff.Input.SSMValues of one resource. A revert has pinned those of its version.
 func (c *comparison) ssmValuesOf(id string, properties map[string]any, own map[string]resolver.Written) map[string]any {
 	awaited := map[string][]string{}
-	found := secrets.PlainReferencesWith(properties, func(at secret.Path, ref intrinsic.DynamicReference) (string, bool) {
+	found := secrets.PlainReferencesWith(properties, func(at jsonvalue.Path, ref intrinsic.DynamicReference) (string, bool) {
 		read := c.plan.ssmReads[ref.Text]
 		w, written := c.earlier.Writes(c.stack, ref, own)
 		if !written || (ref.Version != "" && read.plain) {
@@ -222,7 +223,7 @@ func (c *comparison) ssmValuesOf(id string, properties map[string]any, own map[s
 	values := map[string]any{}
 	for _, at := range found {
 		values[at.Text] = at.Value
-		if refs := awaited[secret.Path(at.Path).Key()]; refs != nil {
+		if refs := awaited[jsonvalue.Path(at.Path).Key()]; refs != nil {
 			values[at.Text] = intrinsic.Unknown{Refs: collections.SortUnique(refs)}
 		}
 	}

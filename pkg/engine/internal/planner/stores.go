@@ -24,7 +24,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -104,7 +103,7 @@ func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
 		// A setting or a custom resource often has the ID of the resource that it is about.
-		borrowsID := len(resourcetype.Of(r.ResourceType).Slots) > 0 || template.IsCustomResource(r.ResourceType)
+		borrowsID := len(resourcetype.Of(r.ResourceType).Slots) > 0 || resourcetype.IsCustom(r.ResourceType)
 		switch {
 		case resourcetype.IsStack(r.ResourceType):
 			found.nested = append(found.nested, nested.RefOf(stack, id))

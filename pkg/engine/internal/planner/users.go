@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
@@ -39,7 +40,7 @@ func (d *deployment) warnOfOtherUsers(ctx context.Context) (diags diag.Diagnosti
 	selected := map[runlog.StackRef]bool{}
 	byPlace := map[runlog.StackRef][]doomedStore{}
 	for _, p := range withNested(d.plans) {
-		place := runlog.StackRef{Account: p.View.Account, Region: state.Region(p.View.Region)}
+		place := runlog.StackRef{Account: p.View.Account, Region: partition.Region(p.View.Region)}
 		selected[runlog.StackRef{Account: place.Account, Region: place.Region, Name: state.OutermostStack(p.View.Stack)}] = true
 		if stores := p.doomedStores(); len(stores) > 0 {
 			byPlace[place] = append(byPlace[place], stores...)

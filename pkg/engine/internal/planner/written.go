@@ -48,6 +48,6 @@ func plainText(result diff.Result, id string) (string, bool) {
 	if !ok || secret.HasReference(text) || strings.Contains(text, secret.Mask) {
 		return "", false
 	}
-	hidden := slices.ContainsFunc(result.SecretPaths(id), func(p secret.Path) bool { return len(p) == 0 || p[0] == "Value" })
+	hidden := slices.ContainsFunc(result.SecretPaths(id), func(p jsonvalue.Path) bool { return len(p) == 0 || p[0] == "Value" })
 	return text, !hidden
 }

@@ -3,6 +3,7 @@ package refactoring
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -13,7 +14,7 @@ import (
 func (r *refactoring) redirectReaders() {
 	gains := map[runlog.StackRef]bool{}
 	family := func(account, region, name string) runlog.StackRef {
-		return runlog.StackRef{Account: account, Region: state.Region(region), Name: state.OutermostStack(name)}
+		return runlog.StackRef{Account: account, Region: partition.Region(region), Name: state.OutermostStack(name)}
 	}
 	for _, m := range r.moves {
 		from := m.from.stack

@@ -13,12 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // location is a logical ID in a stack, either in its state or in its template.
@@ -210,7 +210,7 @@ func (r *refactoring) claim(ctx context.Context, d *draft.Stack, want *draft.Res
 			return nil, err
 		}
 		if !same {
-			delete(want.Digests, secret.Path(m.Path).Key())
+			delete(want.Digests, jsonvalue.Path(m.Path).Key())
 		}
 	}
 	return &moved, nil

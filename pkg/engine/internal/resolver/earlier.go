@@ -11,9 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -258,7 +258,7 @@ type Written struct {
 
 // NameOf returns a map key for a named value in the account and region of a stack.
 func NameOf(ref runlog.StackRef, typeName, name string) string {
-	return strings.Join([]string{ref.Account, state.Region(ref.Region), typeName, name}, "|")
+	return strings.Join([]string{ref.Account, partition.Region(ref.Region), typeName, name}, "|")
 }
 
 // callsCustom reports whether the changes create, update or replace a custom resource.

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
@@ -34,7 +35,7 @@ func (r Reader) Label(producer runlog.StackRef) string {
 	switch {
 	case r.Stack.Account != producer.Account:
 		return r.Stack.Name + " (" + r.Stack.Account + ", " + r.Stack.Region + ")"
-	case state.Region(r.Stack.Region) != state.Region(producer.Region):
+	case partition.Region(r.Stack.Region) != partition.Region(producer.Region):
 		return r.Stack.Name + " (" + r.Stack.Region + ")"
 	}
 	return r.Stack.Name
@@ -43,7 +44,7 @@ func (r Reader) Label(producer runlog.StackRef) string {
 // idAmong returns the ID of the stack that the reader is, or is nested in. It returns "" if that is none of these stacks.
 func (r Reader) idAmong(stacks []request.Stack) string {
 	for _, s := range stacks {
-		samePlace := s.Account == r.Stack.Account && state.Region(s.Region) == state.Region(r.Stack.Region)
+		samePlace := s.Account == r.Stack.Account && partition.Region(s.Region) == partition.Region(r.Stack.Region)
 		if samePlace && (s.Name == r.Stack.Name || s.Name == state.OutermostStack(r.Stack.Name)) {
 			return s.ID()
 		}
@@ -79,7 +80,7 @@ func (g ExportGuard) readers(ctx context.Context, at runlog.StateAddress, others
 			continue
 		}
 		for _, o := range outputsWithRole(ws) {
-			if o.Account == at.Account && o.Region == state.Region(at.Region) && o.Stack == at.Name {
+			if o.Account == at.Account && o.Region == partition.Region(at.Region) && o.Stack == at.Name {
 				o.Account = ""
 				readers = append(readers, Reader{Stack: ref, Name: crossstack.OutputName(o), withRole: true})
 			}

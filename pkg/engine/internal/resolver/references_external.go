@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -192,7 +193,7 @@ func crossAccountSecretError(o intrinsic.StackOutput) error {
 // reader's region.
 func anchored(v any, region string, reader runlog.StackRef) any {
 	text, ok := v.(string)
-	if !ok || region == "" || state.Region(region) == state.Region(reader.Region) {
+	if !ok || region == "" || partition.Region(region) == partition.Region(reader.Region) {
 		return v
 	}
 	refs, _ := intrinsic.DynamicReferences(text, "") // malformed references are rejected when they are resolved

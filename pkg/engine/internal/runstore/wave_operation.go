@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -295,7 +296,7 @@ type OperationSecrets struct {
 	// Masked has the digests of the secret values, by path. The sidecar stores them once the operation is done.
 	Masked map[string]string `json:"masked,omitempty"`
 	// Same lists the paths whose secret values are unchanged. The provider sees no change there.
-	Same []secret.Path `json:"same,omitempty"`
+	Same []jsonvalue.Path `json:"same,omitempty"`
 }
 
 // Changed returns the entries of Masked whose values the operation changes. s may be nil.

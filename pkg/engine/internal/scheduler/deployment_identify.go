@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -26,7 +26,7 @@ func Identify(ctx context.Context, states stackstate.Bucket, req request.Request
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
 		for _, other := range byName[s.Name] {
-			if other.Account == s.Account && state.Region(other.Region) == state.Region(s.Region) {
+			if other.Account == s.Account && partition.Region(other.Region) == partition.Region(s.Region) {
 				return req, duplicate(*other, *s)
 			}
 			other.Label, s.Label = other.String(), s.String()
@@ -92,7 +92,7 @@ func ShareKeys(stacks []request.Stack, command runlog.Command, occupants []strin
 		}
 		s.Displaces = account
 		at := slices.IndexFunc(stacks, func(other request.Stack) bool {
-			return other.Account == account && other.Name == s.Name && state.Region(other.Region) == state.Region(s.Region)
+			return other.Account == account && other.Name == s.Name && partition.Region(other.Region) == partition.Region(s.Region)
 		})
 		switch {
 		case at < 0:
@@ -108,7 +108,7 @@ func ShareKeys(stacks []request.Stack, command runlog.Command, occupants []strin
 // Displacer returns the ID of the stack whose run moves the state of s to its account's prefix, or "" if there is none.
 func Displacer(stacks []request.Stack, s request.Stack) string {
 	for _, other := range stacks {
-		if other.Displaces != "" && other.Displaces == s.Account && other.Name == s.Name && state.Region(other.Region) == state.Region(s.Region) {
+		if other.Displaces != "" && other.Displaces == s.Account && other.Name == s.Name && partition.Region(other.Region) == partition.Region(s.Region) {
 			return other.ID()
 		}
 	}

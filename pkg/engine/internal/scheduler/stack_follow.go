@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // Old properties don't always bring back old attributes. A recreated resource may have another ID, and a table whose stream is enabled again
@@ -92,9 +92,9 @@ func withSuccessor(properties map[string]any, was, now *state.Resource) map[stri
 	changes := physical.ChangedValues(was, now)
 	for _, name := range slices.Sorted(maps.Keys(changes)) {
 		change := changes[name]
-		secrets.EachText(properties, nil, func(at secret.Path, text string) {
+		secrets.EachText(properties, nil, func(at jsonvalue.Path, text string) {
 			if change.Identifies(name, at[len(at)-1], text) {
-				properties = secret.ReplaceIn(properties, at, strings.ReplaceAll(text, change.From, change.To))
+				properties = jsonvalue.ReplaceIn(properties, at, strings.ReplaceAll(text, change.From, change.To))
 			}
 		})
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // restoreSecrets fills in the secrets of an operation that reverts another one.
@@ -84,8 +84,8 @@ func (s *StackTurn) addSentSecrets(ctx context.Context, in *runstore.OperationIn
 	case isOld && physical.SameID(replaced, deleted):
 		in.Attempted = deleted.Properties
 		for _, path := range forward.Secrets.Same {
-			sent, _ := secret.At(forward.Properties, path)
-			in.Attempted = secret.ReplaceIn(in.Attempted, path, sent)
+			sent, _ := jsonvalue.At(forward.Properties, path)
+			in.Attempted = jsonvalue.ReplaceIn(in.Attempted, path, sent)
 		}
 	}
 	return err

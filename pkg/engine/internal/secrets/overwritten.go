@@ -125,8 +125,8 @@ func revealLike(edited, declared, clear any) (_ any, whole bool) {
 	}
 	whole = true
 	inner := func(v any, key string) any {
-		was, _ := secret.At(declared, secret.Path{key})
-		known, _ := secret.At(clear, secret.Path{key})
+		was, _ := jsonvalue.At(declared, jsonvalue.Path{key})
+		known, _ := jsonvalue.At(clear, jsonvalue.Path{key})
 		revealed, ok := revealLike(v, was, known)
 		whole = whole && ok
 		return revealed

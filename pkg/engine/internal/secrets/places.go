@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -86,7 +87,7 @@ func (pl *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, be
 	if !ok || before == nil {
 		return nil, false, nil
 	}
-	recorded, ok = secret.At(before.Properties, m.Path)
+	recorded, ok = jsonvalue.At(before.Properties, m.Path)
 	if !ok {
 		return nil, false, nil
 	}
@@ -117,7 +118,7 @@ func (pl *Places) Conceal(ctx context.Context, in *runstore.OperationInput, prop
 	compared = properties
 	secrets := &runstore.OperationSecrets{Masked: map[string]string{}}
 	for _, m := range marks {
-		value, there := secret.At(properties, m.Path)
+		value, there := jsonvalue.At(properties, m.Path)
 		if m.Past || !there {
 			continue
 		}
@@ -126,20 +127,20 @@ func (pl *Places) Conceal(ctx context.Context, in *runstore.OperationInput, prop
 			return nil, err
 		}
 		if same {
-			compared = secret.ReplaceIn(compared, m.Path, recorded)
+			compared = jsonvalue.ReplaceIn(compared, m.Path, recorded)
 			secrets.Same = append(secrets.Same, m.Path)
 		}
 		if !slices.ContainsFunc(m.Secrets, pl.keeps) {
-			in.Properties = secret.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
+			in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
 			if err := pl.sources(in, m, resolve); err != nil {
 				return nil, err
 			}
 		} else if same {
-			in.Properties = secret.ReplaceIn(in.Properties, m.Path, recorded)
+			in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, recorded)
 		} else {
 			return nil, pl.Missing(outdated(in.Operation.LogicalID, m)...)
 		}
-		if secrets.Masked[secret.Path(m.Path).Key()], err = pl.Digest(ctx, in.Operation.LogicalID, m); err != nil {
+		if secrets.Masked[jsonvalue.Path(m.Path).Key()], err = pl.Digest(ctx, in.Operation.LogicalID, m); err != nil {
 			return nil, err
 		}
 	}

@@ -29,7 +29,7 @@ func (pl *Places) WarnClearText(result diff.Result, rec *state.Record) (diags di
 			continue
 		}
 		for _, m := range result.Secrets[id] {
-			recorded, _ := secret.At(r.Properties, m.Path)
+			recorded, _ := jsonvalue.At(r.Properties, m.Path)
 			i := slices.IndexFunc(m.Secrets, func(name string) bool { return pl.Template.Parameters[name] != nil })
 			if i < 0 || pl.Masked[PlaceKey(id, m.Path)] != "" || !readable(recorded) {
 				continue

@@ -7,11 +7,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -84,7 +84,7 @@ func (pl *Places) Missing(needs ...Need) diag.Diagnostics {
 }
 
 // mustWrite returns the reason why a change writes the value at a path, or "" if it does not write it.
-func (pl *Places) mustWrite(c diff.Change, before *state.Resource, path secret.Path) string {
+func (pl *Places) mustWrite(c diff.Change, before *state.Resource, path jsonvalue.Path) string {
 	switch c.Action {
 	case diff.ActionCreate:
 		return "the resource is created"

@@ -21,10 +21,10 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 	before := digestsBefore(in, forward, old)
 	for _, text := range slices.Sorted(maps.Keys(before)) {
 		path := secret.ParsePath(text)
-		if _, there := secret.At(in.Properties, path); !there {
+		if _, there := jsonvalue.At(in.Properties, path); !there {
 			continue
 		}
-		sent, ok := secret.At(forward.Properties, path)
+		sent, ok := jsonvalue.At(forward.Properties, path)
 		isSame := ok && forward.Secrets != nil && forward.Secrets.Masked[text] == before[text]
 		if text == resourcetype.LiteralSecret && !isSame && in.RestoresByVersion() {
 			in.Secrets = cmp.Or(in.Secrets, &runstore.OperationSecrets{Masked: map[string]string{}})
@@ -41,7 +41,7 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 		if in.Secrets == nil {
 			in.Secrets = &runstore.OperationSecrets{EntryID: forward.Secrets.EntryID, Masked: map[string]string{}}
 		}
-		in.Properties = secret.ReplaceIn(in.Properties, path, sent)
+		in.Properties = jsonvalue.ReplaceIn(in.Properties, path, sent)
 		digest := forward.Secrets.Masked[text]
 		if succeeded || digest == before[text] {
 			in.Secrets.Same = append(in.Secrets.Same, path)
@@ -67,7 +67,7 @@ func digestsBefore(in *runstore.OperationInput, forward runstore.OperationInput,
 	}
 	places := cmp.Or(forward.Secrets, &runstore.OperationSecrets{}).Masked
 	jsonvalue.Walk(in.Properties, nil, func(path []string, leaf any) {
-		if sent, _ := secret.At(forward.Properties, path); leaf != secret.Mask || sent == secret.Mask {
+		if sent, _ := jsonvalue.At(forward.Properties, path); leaf != secret.Mask || sent == secret.Mask {
 			return
 		}
 		if _, known := placeOf(path, digests); !known {
@@ -79,7 +79,7 @@ func digestsBefore(in *runstore.OperationInput, forward runstore.OperationInput,
 }
 
 // placeOf returns the key of the place that contains a path, or that of the path itself if there is none.
-func placeOf(path secret.Path, places map[string]string) (key string, found bool) {
+func placeOf(path jsonvalue.Path, places map[string]string) (key string, found bool) {
 	for n := 0; n < len(path) && !found; n++ {
 		key = path[:n+1].Key()
 		_, found = places[key]

@@ -5,10 +5,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -51,17 +51,17 @@ func TestWhatAChangeWrites(t *testing.T) {
 		name   string
 		change diff.Change
 		before *state.Resource
-		path   secret.Path
+		path   jsonvalue.Path
 		writes bool
 	}{
-		{"a creation", diff.Change{Action: diff.ActionCreate}, nil, secret.Path{"Name"}, true},
-		{"a replacement", diff.Change{Action: diff.ActionReplace}, cc, secret.Path{"Name"}, true},
-		{"an update that sends all", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, sdk, secret.Path{"Name"}, true},
-		{"an update that sends what has changed", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, cc, secret.Path{"Name"}, false},
-		{"a change beside it in the same property", diff.Change{Action: diff.ActionUpdate, Changes: changes("Name.In")}, cc, secret.Path{"Name", "Of"}, true},
-		{"what is never given back", diff.Change{Action: diff.ActionUpdate, Type: "AWS::SecretsManager::Secret", Changes: changes("Description")}, cc, secret.Path{"SecretString"}, true},
-		{"what is given back", diff.Change{Action: diff.ActionUpdate, Type: "AWS::SecretsManager::Secret", Changes: changes("Description")}, cc, secret.Path{"KmsKeyId"}, false},
-		{"no record", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, nil, secret.Path{"Name"}, false},
+		{"a creation", diff.Change{Action: diff.ActionCreate}, nil, jsonvalue.Path{"Name"}, true},
+		{"a replacement", diff.Change{Action: diff.ActionReplace}, cc, jsonvalue.Path{"Name"}, true},
+		{"an update that sends all", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, sdk, jsonvalue.Path{"Name"}, true},
+		{"an update that sends what has changed", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, cc, jsonvalue.Path{"Name"}, false},
+		{"a change beside it in the same property", diff.Change{Action: diff.ActionUpdate, Changes: changes("Name.In")}, cc, jsonvalue.Path{"Name", "Of"}, true},
+		{"what is never given back", diff.Change{Action: diff.ActionUpdate, Type: "AWS::SecretsManager::Secret", Changes: changes("Description")}, cc, jsonvalue.Path{"SecretString"}, true},
+		{"what is given back", diff.Change{Action: diff.ActionUpdate, Type: "AWS::SecretsManager::Secret", Changes: changes("Description")}, cc, jsonvalue.Path{"KmsKeyId"}, false},
+		{"no record", diff.Change{Action: diff.ActionUpdate, Changes: changes("Other")}, nil, jsonvalue.Path{"Name"}, false},
 	} {
 		if got := new(Places).mustWrite(c.change, c.before, c.path); (got != "") != c.writes {
 			t.Errorf("%s: mustWrite = %q, want a reason = %t", c.name, got, c.writes)

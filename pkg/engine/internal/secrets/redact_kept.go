@@ -20,7 +20,7 @@ type earlier struct {
 	// masked is true if stored has "***". Otherwise its secrets are dynamic references, whose values differ only after a rotation.
 	masked bool
 	// replaced has the paths of the redacted values that an update changes or removes.
-	replaced []secret.Path
+	replaced []jsonvalue.Path
 }
 
 // earlierSecrets returns the secrets of a resource that an operation updates or deletes.
@@ -42,7 +42,7 @@ func earlierSecrets(input runstore.OperationInput) earlier {
 }
 
 // replacedSecrets returns the paths at which stored has "***", and to which an update gives another value or none.
-func replacedSecrets(input runstore.OperationInput, stored map[string]any) (paths []secret.Path) {
+func replacedSecrets(input runstore.OperationInput, stored map[string]any) (paths []jsonvalue.Path) {
 	same := map[string]string{}
 	if input.Secrets != nil {
 		for _, path := range input.Secrets.Same {
@@ -50,7 +50,7 @@ func replacedSecrets(input runstore.OperationInput, stored map[string]any) (path
 		}
 	}
 	jsonvalue.Walk(stored, nil, func(path []string, leaf any) {
-		sent, _ := secret.At(input.Properties, path)
+		sent, _ := jsonvalue.At(input.Properties, path)
 		if _, unchanged := placeOf(path, same); leaf == secret.Mask && sent != secret.Mask && !unchanged {
 			paths = append(paths, slices.Clone(path))
 		}
@@ -61,9 +61,9 @@ func replacedSecrets(input runstore.OperationInput, stored map[string]any) (path
 // lost reports whether the live properties lack the previous value of a replaced secret. The property may be write-only, the service may
 // hide it with asterisks, or the failed update may already have changed it to the value that was sent.
 func (e earlier) lost(live, sent map[string]any) bool {
-	return slices.ContainsFunc(e.replaced, func(path secret.Path) bool {
-		value, _ := secret.At(live, path)
-		next, _ := secret.At(sent, path)
+	return slices.ContainsFunc(e.replaced, func(path jsonvalue.Path) bool {
+		value, _ := jsonvalue.At(live, path)
+		next, _ := jsonvalue.At(sent, path)
 		text, isText := value.(string)
 		return value == nil || (isText && strings.Trim(text, "*") == "") || jsonvalue.Equal(value, next)
 	})

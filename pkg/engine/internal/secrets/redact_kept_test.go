@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // rejectsUpdates is a provider whose updates fail, and whose reads return live or unread.
@@ -44,7 +44,7 @@ func TestAFailedUpdateDoesNotQuoteThePreviousValueOfASecret(t *testing.T) {
 	for _, c := range []struct {
 		name, typeName     string
 		stored, sent, live object
-		same               []secret.Path
+		same               []jsonvalue.Path
 		unread             error
 		kind               provider.Kind
 		message, want      string
@@ -61,7 +61,7 @@ func TestAFailedUpdateDoesNotQuoteThePreviousValueOfASecret(t *testing.T) {
 		},
 		{name: "a reference had another value", stored: p(reference), sent: object{}, live: p("marker-old"), message: quoting, want: redacted},
 
-		{name: "it is unchanged", stored: users(p("***")), sent: users(p("old")), same: []secret.Path{{"Users"}}, message: other, want: other},
+		{name: "it is unchanged", stored: users(p("***")), sent: users(p("old")), same: []jsonvalue.Path{{"Users"}}, message: other, want: other},
 		{name: "it is kept", stored: p("***"), sent: p("***"), message: other, want: other},
 		{name: "a permission is missing", stored: p("***"), sent: p("new"), kind: provider.KindAccessDenied, message: other, want: other},
 		{name: "a handler has failed", typeName: "Custom::User", stored: p("***"), sent: p("new"), unread: unsupported, message: other, want: other},

@@ -92,7 +92,7 @@ func RepairOf(r *state.Resource, live provider.Snapshot) Repair {
 				was, _ := leaf.(string)
 				now, _ := jsonvalue.At(read[name], path)
 				if is, _ := now.(string); restored(was, is, public) != was {
-					fixed = secret.Replace(fixed, path, restored(was, is, public))
+					fixed = jsonvalue.Replace(fixed, path, restored(was, is, public))
 					out[name] = fixed
 				}
 			})

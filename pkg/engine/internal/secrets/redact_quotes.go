@@ -7,6 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -103,7 +104,7 @@ func wordRune(r rune) bool { return r != utf8.RuneError && (unicode.IsLetter(r) 
 func RedactPasswords(perr *provider.Error, t *schema.Type, properties ...map[string]any) *provider.Error {
 	var passwords []any
 	for _, p := range properties {
-		EachText(p, nil, func(at secret.Path, text string) {
+		EachText(p, nil, func(at jsonvalue.Path, text string) {
 			named := func(suffix string) bool { return strings.HasSuffix(at[len(at)-1], suffix) }
 			if slices.ContainsFunc([]string{"Password", "Secret", "SecretString", "Token", "PrivateKey"}, named) {
 				passwords = append(passwords, text)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -18,7 +19,7 @@ import (
 // behind "***" is not stored anywhere, so it is taken from the same path of the properties that live returns.
 func (r *Redactor) Reveal(properties map[string]any, live func() (map[string]any, error)) (map[string]any, error) {
 	var taken []any
-	out, err := replaceSecrets(nil, properties, func(path secret.Path, text string) (any, error) {
+	out, err := replaceSecrets(nil, properties, func(path jsonvalue.Path, text string) (any, error) {
 		if !strings.Contains(text, secret.Mask) {
 			if resolved, ok := r.resolved[text]; ok {
 				return resolved, nil
@@ -44,18 +45,18 @@ func (r *Redactor) Reveal(properties map[string]any, live func() (map[string]any
 	return out.(map[string]any), nil
 }
 
-func unsendable(path secret.Path, why string) error {
+func unsendable(path jsonvalue.Path, why string) error {
 	return &provider.Error{Kind: provider.KindInvalid, Message: "Properties." + strings.Join(path, ".") + " " + why}
 }
 
 // counterpart returns the part of a live value that corresponds to a path in the stored value, or nil if that is ambiguous. Lists may have
 // been reordered, so an item is identified by its parts that are not secret.
-func (r Redactor) counterpart(recorded, live any, path secret.Path) any {
+func (r Redactor) counterpart(recorded, live any, path jsonvalue.Path) any {
 	for i := range path {
-		recorded, _ = secret.At(recorded, path[i:i+1])
+		recorded, _ = jsonvalue.At(recorded, path[i:i+1])
 		items, isList := live.([]any)
 		if !isList {
-			live, _ = secret.At(live, path[i:i+1])
+			live, _ = jsonvalue.At(live, path[i:i+1])
 			continue
 		}
 		items = slices.DeleteFunc(slices.Clone(items), func(item any) bool { return !reflect.DeepEqual(recorded, r.like(recorded, item)) })
@@ -68,7 +69,7 @@ func (r Redactor) counterpart(recorded, live any, path secret.Path) any {
 }
 
 // replaceSecrets copies a value, and replaces each string that contains "***" or a dynamic reference with the result of open.
-func replaceSecrets(path secret.Path, value any, open func(secret.Path, string) (any, error)) (_ any, err error) {
+func replaceSecrets(path jsonvalue.Path, value any, open func(jsonvalue.Path, string) (any, error)) (_ any, err error) {
 	switch value := value.(type) {
 	case string:
 		if secret.HasReference(value) || strings.Contains(value, secret.Mask) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
@@ -44,7 +45,7 @@ func (r *references) desired(ctx context.Context, declared map[string]any) (map[
 	var failure error
 	out := declared
 	digested := map[string]any{}
-	eachReference(declared, func(at secret.Path, text string) {
+	eachReference(declared, func(at jsonvalue.Path, text string) {
 		if failure != nil || (r.isHidden(text) && r.isCustom()) {
 			return
 		}
@@ -54,7 +55,7 @@ func (r *references) desired(ctx context.Context, declared map[string]any) (map[
 			failure = fmt.Errorf("Properties.%s: %w", strings.Join(at, "."), err)
 			return
 		}
-		out = secret.ReplaceIn(out, at, value)
+		out = jsonvalue.ReplaceIn(out, at, value)
 		if isSecret {
 			digested[at.Key()] = value
 		}
@@ -112,8 +113,8 @@ func (r *references) isHidden(text string) bool { return slices.Contains(r.opene
 func (r *references) isCustom() bool { return provider.IsCustom(r.input.Operation.Type) }
 
 // eachReference is EachText for the strings that have a dynamic reference.
-func eachReference(v any, visit func(secret.Path, string)) {
-	EachText(v, nil, func(at secret.Path, text string) {
+func eachReference(v any, visit func(jsonvalue.Path, string)) {
+	EachText(v, nil, func(at jsonvalue.Path, text string) {
 		if secret.HasReference(text) {
 			visit(at, text)
 		}

@@ -26,7 +26,7 @@ func (vault Vault) Plain(ctx context.Context, root string, role *acting.Role, in
 // Sent is Plain for the properties that an operation has sent.
 func (vault Vault) Sent(ctx context.Context, input runstore.OperationInput, properties map[string]any) []state.Resolved {
 	found := vault.Plain(ctx, input.Root, input.Role, secret.Where{Account: input.Account, Region: input.Region}, restore.WithPins(properties, input.Pinned))
-	EachText(properties, nil, func(at secret.Path, text string) {
+	EachText(properties, nil, func(at jsonvalue.Path, text string) {
 		if value, pinned := input.Pinned[text]; pinned {
 			found = append(found, state.Resolved{Path: slices.Clone(at), Text: text, Value: value})
 		}
@@ -36,7 +36,7 @@ func (vault Vault) Sent(ctx context.Context, input runstore.OperationInput, prop
 
 // PlainReferences is Vault.Plain with a given resolver.
 func PlainReferences(ctx context.Context, resolver *secret.Resolver, in secret.Where, properties map[string]any) []state.Resolved {
-	return PlainReferencesWith(properties, func(_ secret.Path, ref intrinsic.DynamicReference) (string, bool) {
+	return PlainReferencesWith(properties, func(_ jsonvalue.Path, ref intrinsic.DynamicReference) (string, bool) {
 		resolved, err := resolver.Resolve(ctx, in, ref.Text)
 		text, _ := resolved.Value.(string)
 		return text, err == nil && len(resolved.Secrets) == 0
@@ -45,9 +45,9 @@ func PlainReferences(ctx context.Context, resolver *secret.Resolver, in secret.W
 
 // PlainReferencesWith is Vault.Plain with a function that looks up the values. Other references stay unresolved. The list is cut off at the
 // size limit of a single value, because properties that large are rejected when they are sent.
-func PlainReferencesWith(properties map[string]any, value func(secret.Path, intrinsic.DynamicReference) (string, bool)) (found []state.Resolved) {
+func PlainReferencesWith(properties map[string]any, value func(jsonvalue.Path, intrinsic.DynamicReference) (string, bool)) (found []state.Resolved) {
 	var size budget.Size
-	EachText(properties, nil, func(at secret.Path, text string) {
+	EachText(properties, nil, func(at jsonvalue.Path, text string) {
 		if !size.Fits() || !strings.Contains(text, "{{resolve:ssm:") {
 			return
 		}
@@ -73,7 +73,7 @@ func PlainReferencesWith(properties map[string]any, value func(secret.Path, intr
 }
 
 // EachText visits the strings in a value, with keys in sorted order. The path is only valid during the call of visit.
-func EachText(v any, at secret.Path, visit func(secret.Path, string)) {
+func EachText(v any, at jsonvalue.Path, visit func(jsonvalue.Path, string)) {
 	jsonvalue.Walk(v, at, func(path []string, leaf any) {
 		if text, ok := leaf.(string); ok {
 			visit(path, text)

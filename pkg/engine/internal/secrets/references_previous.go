@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -24,8 +25,8 @@ func (r *references) previous(ctx context.Context, req provider.Request, declare
 	out := req.Previous
 
 	var failure error
-	eachReference(req.Previous, func(at secret.Path, text string) {
-		now, _ := secret.At(declared, at)
+	eachReference(req.Previous, func(at jsonvalue.Path, text string) {
+		now, _ := jsonvalue.At(declared, at)
 		lookUp := r.removedValue
 		if now == text && r.input.Operation.Action == plan.ActionUpdate {
 			lookUp = r.keptValue
@@ -33,7 +34,7 @@ func (r *references) previous(ctx context.Context, req provider.Request, declare
 
 		value, known, err := lookUp(ctx, req, at, text)
 		if known {
-			out = secret.ReplaceIn(out, at, value)
+			out = jsonvalue.ReplaceIn(out, at, value)
 		}
 		if awscall.Temporary(err) {
 			failure = err
@@ -45,8 +46,8 @@ func (r *references) previous(ctx context.Context, req provider.Request, declare
 }
 
 // keptValue returns the previous value of a string that an update leaves as it is.
-func (r *references) keptValue(ctx context.Context, req provider.Request, at secret.Path, text string) (_ any, known bool, _ error) {
-	desired, _ := secret.At(req.Properties, at)
+func (r *references) keptValue(ctx context.Context, req provider.Request, at jsonvalue.Path, text string) (_ any, known bool, _ error) {
+	desired, _ := jsonvalue.At(req.Properties, at)
 	if r.isCustom() || slices.Contains(req.Schema().CreateOnly, at[0]) {
 		// A create-only property can't have changed, and a handler is sent all properties anyway.
 		return desired, true, nil
@@ -67,7 +68,7 @@ func (r *references) keptValue(ctx context.Context, req provider.Request, at sec
 	if slices.Contains(physical.Unreadable(req.Schema(), r.input.Properties), at[0]) {
 		return desired, true, err
 	}
-	observed, _ := secret.At(asObserved(req.Previous[at[0]], r.input.Properties[at[0]], r.before.ObservedProperties[at[0]]), at[1:])
+	observed, _ := jsonvalue.At(asObserved(req.Previous[at[0]], r.input.Properties[at[0]], r.before.ObservedProperties[at[0]]), at[1:])
 	return observed, settled && observed != text, err
 }
 
@@ -107,7 +108,7 @@ func asObserved(recorded, expression, observed any) any {
 
 // removedValue returns the previous value of a string that an update replaces or removes, or whose resource is deleted. A secret counts
 // only if it is the one that was sent, or if that was not recorded. A rotated one may address another resource.
-func (r *references) removedValue(ctx context.Context, _ provider.Request, at secret.Path, text string) (_ any, known bool, _ error) {
+func (r *references) removedValue(ctx context.Context, _ provider.Request, at jsonvalue.Path, text string) (_ any, known bool, _ error) {
 	if r.isCustom() {
 		return nil, false, nil
 	}
@@ -120,7 +121,7 @@ func (r *references) removedValue(ctx context.Context, _ provider.Request, at se
 	}
 
 	// A failed update may have sent another reference than the one whose digest the state has.
-	recorded, _ := secret.At(r.before.Properties, at)
+	recorded, _ := jsonvalue.At(r.before.Properties, at)
 	if !isSecret || (recorded != text && recorded != secret.Mask) {
 		return value, true, nil
 	}

@@ -8,10 +8,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // sentField has keyed digests of the secrets that a resource was sent, by the path of the dynamic reference. The digest of "" shows
@@ -68,7 +68,7 @@ const (
 )
 
 // compareWithSent compares a value with the digest that the state has for a path.
-func (r *references) compareWithSent(ctx context.Context, at secret.Path, value any) (comparison, error) {
+func (r *references) compareWithSent(ctx context.Context, at jsonvalue.Path, value any) (comparison, error) {
 	var was map[string]string
 	path := at.Key()
 	if json.Unmarshal(r.before.Extra[sentField], &was) != nil || was[path] == "" {

@@ -112,8 +112,8 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 	}
 	for _, key := range slices.Sorted(maps.Keys(input.Secrets.Masked)) {
 		path := secret.ParsePath(key)
-		sent, _ := secret.At(input.Properties, path)
-		value, _ := secret.At(clear, path)
+		sent, _ := jsonvalue.At(input.Properties, path)
+		value, _ := jsonvalue.At(clear, path)
 		unknown := jsonvalue.Any(sent, func(leaf any) bool {
 			_, _, known := secret.ParseHandle(leaf)
 			return !known && leaf != nil
@@ -151,8 +151,8 @@ func (o opener) request(ctx context.Context, input runstore.OperationInput, req 
 	}
 
 	for _, path := range input.Secrets.Same {
-		if v, ok := secret.At(req.Properties, path); ok {
-			req.Previous = secret.ReplaceIn(req.Previous, path, v)
+		if v, ok := jsonvalue.At(req.Properties, path); ok {
+			req.Previous = jsonvalue.ReplaceIn(req.Previous, path, v)
 		}
 	}
 	return req, nil

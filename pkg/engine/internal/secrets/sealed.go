@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -145,9 +146,9 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 		return nil //nolint:nilerr // the new template reads something that the earlier state lacks
 	}
 	for _, m := range marks {
-		key := secret.Path(m.Path).Key()
+		key := jsonvalue.Path(m.Path).Key()
 		digest := pl.Masked[PlaceKey(id, m.Path)]
-		value, there := secret.At(properties, m.Path)
+		value, there := jsonvalue.At(properties, m.Path)
 		isRestored := digest == in.Secrets.Masked[key] && !in.RestoresByVersion()
 		if m.Past || !there || isRestored || len(intrinsic.HasUnknown(value)) > 0 {
 			continue
@@ -159,9 +160,9 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 		if !same {
 			continue
 		}
-		in.Properties = secret.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
+		in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
 		in.Secrets.Masked[key] = digest
-		in.Secrets.Same = slices.DeleteFunc(in.Secrets.Same, func(p secret.Path) bool { return p.Key() == key })
+		in.Secrets.Same = slices.DeleteFunc(in.Secrets.Same, func(p jsonvalue.Path) bool { return p.Key() == key })
 		if err := pl.sources(in, m, resolver.Resolve); err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -132,10 +133,10 @@ func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.Operati
 }
 
 // PlaceKey returns the key of a place's digest in the sidecar: "LogicalID.Path", with the dots inside path segments escaped.
-func PlaceKey(id string, p secret.Path) string { return id + "." + p.Key() }
+func PlaceKey(id string, p jsonvalue.Path) string { return id + "." + p.Key() }
 
 // AttributePath returns the path under which a secret attribute's digest is stored. The "@" distinguishes it from a property.
-func AttributePath(attribute string) secret.Path { return secret.Path{"@" + attribute} }
+func AttributePath(attribute string) jsonvalue.Path { return jsonvalue.Path{"@" + attribute} }
 
 // AttributeKey returns the key of a secret attribute's digest in the sidecar.
 func AttributeKey(id, attribute string) string { return PlaceKey(id, AttributePath(attribute)) }

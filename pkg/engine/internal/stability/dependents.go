@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -61,7 +60,7 @@ func (s *Stack) canTell(op plan.Operation, dependency string) bool {
 	case resourcetype.IsStack(op.Type):
 		return false // The operations of the nested stack count instead.
 	}
-	return op.Action != plan.ActionCreate || facts.RunsTasks || template.IsCustomResource(op.Type)
+	return op.Action != plan.ActionCreate || facts.RunsTasks || resourcetype.IsCustom(op.Type)
 }
 
 // requestTypes has the request that the handler of a custom resource gets for each action.
@@ -71,7 +70,7 @@ var requestTypes = map[plan.Action]string{
 
 // onlyConfigures reports whether an operation is a request to a handler that is known only to configure AWS.
 func (s *Stack) onlyConfigures(op plan.Operation) bool {
-	if !template.IsCustomResource(op.Type) {
+	if !resourcetype.IsCustom(op.Type) {
 		return false
 	}
 	// The properties stay unknown for the update of a rollback, and for the delete of a resource that is no longer the current one.

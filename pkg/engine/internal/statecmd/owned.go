@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -23,7 +24,7 @@ func (s *Session) VisitOwned(ctx context.Context, account string, visit func(Own
 	complete = true
 	for _, ref := range unread {
 		if slices.ContainsFunc(s.opened, func(st *Stack) bool {
-			return st.Account == account && st.Name == ref.Stack && state.Region(st.Region) == ref.Region
+			return st.Account == account && st.Name == ref.Stack && partition.Region(st.Region) == ref.Region
 		}) {
 			continue // The task has opened this stack, and handles the damage itself.
 		}

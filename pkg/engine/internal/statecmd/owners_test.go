@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -97,7 +98,7 @@ func TestAnImportThatWaitsKeepsNoOtherWaiting(t *testing.T) {
 	key, err := runstore.KeepTemplate(t.Context(), w.objects, []byte(`{"Resources":{"Kid":{"Type":"AWS::CloudFormation::Stack"}}}`), "template")
 	w.must(err)
 	id := w.submitFor("Web", key, tasks.Import, request.Task{}, 60)
-	if next, err := w.plan(run.ActionOpen, id); err != nil || next.Kind != run.StepWait {
+	if next, err := w.plan(run.ActionOpen, id); err != nil || next.Kind != step.Wait {
 		t.Fatalf("Open returned %+v, %v with the diagnostics %v, want a wait", next, err, w.header(id).Diagnostics)
 	}
 	w.ownersFree("between two turns")

@@ -96,10 +96,10 @@ func (w *versionedWorld) start(command runlog.Command, input any, dryRun bool) s
 	raw, err := json.Marshal(input)
 	w.must(err)
 	now := w.engine.Clock.Now()
-	h, err := w.engine.Submit(w.Context(), run.Request{
-		RunID: run.NewRunID(now), Version: run.RequestVersion, Command: command, Region: region, CreatedAt: now,
-		Options: run.Options{Task: &request.Task{Input: raw, DryRun: dryRun}, Force: w.force},
-		Stacks:  []run.StackRequest{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: "App"}}},
+	h, err := w.engine.Submit(w.Context(), request.Request{
+		RunID: run.NewRunID(now), Version: request.Version, Command: command, Region: region, CreatedAt: now,
+		Options: request.Options{Task: &request.Task{Input: raw, DryRun: dryRun}, Force: w.force},
+		Stacks:  []request.Stack{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: "App"}}},
 	})
 	w.must(err)
 	return h.RunID

@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -148,7 +148,7 @@ func (s *Session) StackEvenIfDamaged(ctx context.Context, ref runlog.StackRef) (
 	at := slices.IndexFunc(s.Request.Stacks, func(requested request.Stack) bool {
 		inner, within := strings.CutPrefix(name, requested.Name)
 		return within && nestedSuffix().MatchString(inner) && cmp.Or(ref.Account, requested.Account) == requested.Account &&
-			state.Region(cmp.Or(ref.Region, requested.Region)) == state.Region(requested.Region)
+			partition.Region(cmp.Or(ref.Region, requested.Region)) == partition.Region(requested.Region)
 	})
 	if at < 0 {
 		return nil, diag.Diagnostics{{

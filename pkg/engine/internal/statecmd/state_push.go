@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -76,7 +77,7 @@ func validateState(rec *state.Record, ref runlog.StackRef) (problems diag.Diagno
 	if rec.StackName != ref.Name {
 		problems = append(problems, fieldError("", "stackName", fmt.Sprintf("the state is that of stack %q", rec.StackName), "Push it to that stack."))
 	}
-	if rec.Region != "" && state.Region(rec.Region) != state.Region(ref.Region) {
+	if rec.Region != "" && partition.Region(rec.Region) != partition.Region(ref.Region) {
 		problems = append(problems, fieldError("", "region", fmt.Sprintf("the state is that of region %q, not of %s", rec.Region, ref.Region), "Leave out --region."))
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
@@ -164,7 +165,7 @@ func requireUnowned(ctx context.Context, s *Session, st *Stack, rec *state.Recor
 		}
 	}
 	_, err := s.VisitOwned(ctx, st.Account, func(h OwnedResource, r *state.Resource) {
-		if id := added[identity(r)]; id != "" && h.Stack != st.Name && h.Region == state.Region(st.Region) {
+		if id := added[identity(r)]; id != "" && h.Stack != st.Name && h.Region == partition.Region(st.Region) {
 			refuse(id, h.Stack+"/"+h.Label)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -106,7 +107,7 @@ type scrubbing struct {
 func (c *scrubbing) guide(id string) map[string]any {
 	guide := c.wanted.Properties[id]
 	for _, m := range c.wanted.Marks[id] {
-		guide = secret.ReplaceIn(guide, m.Path, secret.Mask)
+		guide = jsonvalue.ReplaceIn(guide, m.Path, secret.Mask)
 	}
 	return guide
 }
@@ -155,8 +156,8 @@ func (c *scrubbing) collectSecrets(ctx context.Context) error {
 // the next deploy sees no change.
 func (c *scrubbing) digest(ctx context.Context, id string, recorded map[string]any) error {
 	for _, m := range c.wanted.Marks[id] {
-		was, _ := secret.At(recorded, m.Path)
-		given, _ := secret.At(c.wanted.Properties[id], m.Path)
+		was, _ := jsonvalue.At(recorded, m.Path)
+		given, _ := jsonvalue.At(c.wanted.Properties[id], m.Path)
 		if reflect.DeepEqual(was, secret.Masked(was)) || fmt.Sprint(was) != fmt.Sprint(given) {
 			continue
 		}
@@ -206,7 +207,7 @@ func mapLeaves(guide, v any, replace func(guide, leaf any) any) any {
 		if guide == secret.Mask {
 			return guide
 		}
-		field, _ := secret.At(guide, secret.Path{name})
+		field, _ := jsonvalue.At(guide, jsonvalue.Path{name})
 		return field
 	}
 	switch v := v.(type) {

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
@@ -99,16 +100,16 @@ func (w *world) submit(command runlog.Command, asked request.Task, patience int)
 
 func (w *world) submitFor(stack, templateKey string, command runlog.Command, asked request.Task, patience int) string {
 	now := w.engine.Clock.Now()
-	h, err := w.engine.Submit(w.Context(), run.Request{
-		RunID: run.NewRunID(now), Version: run.RequestVersion, Command: command, Region: region, CreatedAt: now, Options: run.Options{Task: &asked, WaitForLock: patience},
-		Stacks: []run.StackRequest{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: stack}, TemplateKey: templateKey}},
+	h, err := w.engine.Submit(w.Context(), request.Request{
+		RunID: run.NewRunID(now), Version: request.Version, Command: command, Region: region, CreatedAt: now, Options: request.Options{Task: &asked, WaitForLock: patience},
+		Stacks: []request.Stack{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: stack}, TemplateKey: templateKey}},
 	})
 	w.must(err)
 	return h.RunID
 }
 
 // plan invokes the planner function for a run.
-func (w *world) plan(action, id string) (next run.Step, err error) {
+func (w *world) plan(action, id string) (next step.Step, err error) {
 	payload, err := json.Marshal(run.PlannerInput{Action: action, RunID: id, Decision: 1, Proceed: true})
 	w.must(err)
 
@@ -123,10 +124,10 @@ func (w *world) plan(action, id string) (next run.Step, err error) {
 // carry takes a few steps of a run as the state machine does.
 func (w *world) carry(id string) error {
 	next, err := w.plan(run.ActionOpen, id)
-	for n := 0; err == nil && next.Kind == run.StepWait && n < 5; n++ {
+	for n := 0; err == nil && next.Kind == step.Wait && n < 5; n++ {
 		next, err = w.plan(run.ActionNext, id)
 	}
-	if err == nil && next.Kind == run.StepDone {
+	if err == nil && next.Kind == step.Done {
 		_, err = w.plan(run.ActionClose, id)
 	}
 	return err

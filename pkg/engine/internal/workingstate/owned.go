@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -85,7 +86,7 @@ func visitUnsaved(ctx context.Context, log runlog.Store, account string, visit f
 				r = &state.Resource{ResourceType: op.Type, PhysicalID: op.PhysicalID}
 			}
 			if r != nil {
-				visit(Owner{Ref: state.Ref{Stack: h.Stack.Name, Region: state.Region(h.Stack.Region)}, Label: op.LogicalID + " (by run " + h.RunID + ")"}, r)
+				visit(Owner{Ref: state.Ref{Stack: h.Stack.Name, Region: partition.Region(h.Stack.Region)}, Label: op.LogicalID + " (by run " + h.RunID + ")"}, r)
 			}
 		}
 	}

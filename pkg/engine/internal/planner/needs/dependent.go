@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema/permissions"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // dependentActions returns the actions that services check on the caller during the calls of a resource's SDK provider.
@@ -16,7 +16,7 @@ func dependentActions(r Resource) (actions []string) {
 		prefixes = append(prefixes, "ec2:Describe", "ec2:GetSecurityGroupsForVpc")
 	}
 	for _, d := range resourcetype.DependentsOf(r.Type) {
-		if value, _ := secret.At(r.Properties, strings.Split(d.If, ".")); d.If == "" || (value != nil && value != false) {
+		if value, _ := jsonvalue.At(r.Properties, strings.Split(d.If, ".")); d.If == "" || (value != nil && value != false) {
 			prefixes = append(prefixes, strings.Fields(d.FromHandlers)...)
 			actions = append(actions, strings.Fields(d.Actions)...)
 		}

@@ -88,7 +88,7 @@ func (c *collector) ofEitherForm(r Resource, earlier string) []target {
 }
 
 // generatedPrefix returns what all generated names of a resource begin with, in every instance of its stack and after every replacement.
-func generatedPrefix(rule provider.NameRule, stack string, r Resource) string {
+func generatedPrefix(rule resourcetype.NameRule, stack string, r Resource) string {
 	end := state.NameSuffix("", r.LogicalID, 0)
 	if short := resourcetype.StackInName(rule, stack, r.LogicalID, end); short != stack { // The names of older stacks begin with it too.
 		stack = short
