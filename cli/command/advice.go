@@ -56,7 +56,7 @@ func withoutRepeatedAdvice(root runlog.Header, warnings diag.Diagnostics) diag.D
 func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced+c.Unfinished > 0 }
-	var cancelled []runlog.StackRef
+	var cancelled []addrs.StackRef
 	whole := false
 	for _, h := range stacks {
 		switch {

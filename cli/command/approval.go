@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // The levels that --require-approval and diff --fail-on take.
@@ -54,7 +53,7 @@ func (c *change) warnOfIgnoredLevel() {
 }
 
 // duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.
-func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []runlog.StackRef) {
+func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []addrs.StackRef) {
 	attended := c.streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
 	for _, v := range list {
 		if v.Duplicate && attended {
@@ -64,8 +63,8 @@ func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []runlog.Sta
 	return stacks
 }
 
-func (c *change) approveDuplicates(ctx context.Context, p planned, stacks []runlog.StackRef) error {
-	names := collections.Map(stacks, func(s runlog.StackRef) string { return s.Name })
+func (c *change) approveDuplicates(ctx context.Context, p planned, stacks []addrs.StackRef) error {
+	names := collections.Map(stacks, func(s addrs.StackRef) string { return s.Name })
 	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. %s takes over the original instead.",
 		locate.Abridged(names), "`slipway migrate "+addrs.InCommand(stacks...)+"`")
 	return c.approve(ctx, p)

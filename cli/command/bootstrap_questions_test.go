@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -106,7 +107,7 @@ func TestTheRemovalOfAControlPlaneNamesItsOpenRunsAndPreviews(t *testing.T) {
 	}
 	open := []runlog.Header{
 		{RunID: "a", Root: "a", Kind: runlog.KindDeployment, Command: runlog.CommandDeploy},
-		{RunID: "b", Root: "a", Kind: runlog.KindStack, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "Web"}},
+		{RunID: "b", Root: "a", Kind: runlog.KindStack, Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: "Web"}},
 		{RunID: "c", Root: "c", Kind: runlog.KindDeployment, Command: runlog.CommandPlan},
 	}
 	for i, c := range []struct {

@@ -139,5 +139,5 @@ func recoverIfNoRun(ctx context.Context, plane plane.Plane, err error) error {
 	if recoverDead == nil || !errors.Is(err, locate.ErrNoRun) {
 		return err
 	}
-	return cmp.Or(recoverDead(ctx, func(runlog.StackRef) bool { return false }), err)
+	return cmp.Or(recoverDead(ctx, func(addrs.StackRef) bool { return false }), err)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -41,7 +42,7 @@ func (s *session) run(ctx context.Context, typed string, args ...string) int {
 
 // onePlan returns a fake plane with one stack, which has the given changes and deploys successfully.
 func onePlan(changes ...diff.Change) *fakePlane {
-	stack := runlog.StackRef{Account: "1", Region: "eu-west-1", Name: "shop-data"}
+	stack := addrs.StackRef{Account: "1", Region: "eu-west-1", Name: "shop-data"}
 	return &fakePlane{
 		Views: []plan.StackView{{Stack: "shop-data", Region: "eu-west-1", Changes: changes, Unchanged: 2}},
 		Runs: []runlog.Header{

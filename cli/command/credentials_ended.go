@@ -44,7 +44,7 @@ func (l *login) problem(ctx context.Context, err error) diag.Diagnostics {
 
 // expiredCredentialsAdvice returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and
 // how to go forward and back. begun has the stacks whose deploys have begun, and have not succeeded.
-func expiredCredentialsAdvice(stacks []*assembly.Stack, begun []runlog.StackRef, runID string, c *change) string {
+func expiredCredentialsAdvice(stacks []*assembly.Stack, begun []addrs.StackRef, runID string, c *change) string {
 	if c.plane.Capabilities().Reports != nil {
 		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`, or stop it with `slipway cancel " + runID + "`."
 	}
@@ -60,12 +60,12 @@ func expiredCredentialsAdvice(stacks []*assembly.Stack, begun []runlog.StackRef,
 
 // begunDeploys is a views.Renderer that lists the outermost stacks whose deploys have begun, and have not succeeded. It uses only events,
 // because nothing can be read once the credentials have ended.
-type begunDeploys struct{ stacks []runlog.StackRef }
+type begunDeploys struct{ stacks []addrs.StackRef }
 
 // Events implements views.Renderer.
 func (b *begunDeploys) Events(list []runlog.Event) {
 	for _, e := range list {
-		stack := runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
+		stack := addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
 		if e.Command != runlog.CommandDeploy || e.Stack == "" || stack != addrs.Outermost(stack) {
 			continue
 		}

@@ -7,13 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // stateIfDeployed returns the state of a stack or a nested stack whose account and region are known. It returns nil if the stack is not
 // deployed.
-func (b *backend) stateIfDeployed(ctx context.Context, ref runlog.StackRef) (*state.Record, error) {
+func (b *backend) stateIfDeployed(ctx context.Context, ref addrs.StackRef) (*state.Record, error) {
 	if b.plane.Capabilities().Reports == nil && b.selector.Scope.StateAccount == "" {
 		// pull would list the whole state bucket for each stack.
 		files, err := locate.StatesOf(b.plane).Find(ctx, ref)

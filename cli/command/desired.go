@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -59,7 +60,7 @@ func (f *desiredFlags) deployOf(ctx context.Context, b *backend, args []string, 
 	if err != nil {
 		return nil, err
 	}
-	home := runlog.StackRef{Account: b.selector.Home.Account, Region: b.selector.Home.Region}
+	home := addrs.StackRef{Account: b.selector.Home.Account, Region: b.selector.Home.Region}
 	if err := b.refuseMissingMoves(ctx, d.asm, d.stacks, home); err != nil {
 		return nil, err
 	}

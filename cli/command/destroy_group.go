@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -57,7 +58,7 @@ func stacksOfGroup(ctx context.Context, b *backend, name string, among locate.Fi
 	if recoverDead := b.plane.Capabilities().Recover; recoverFirst && recoverDead != nil {
 		groups, err := stackgroup.Index{Objects: b.plane.States().Objects, States: locate.StatesOf(b.plane)}.Read(ctx)
 		if err == nil {
-			err = recoverDead(ctx, func(stack runlog.StackRef) bool {
+			err = recoverDead(ctx, func(stack addrs.StackRef) bool {
 				return among.Has(stack) && slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
 			})
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // stacksToDestroy selects the stacks to destroy. A name that is not in the app is looked up among the deployed stacks. asm is nil if the
@@ -127,7 +126,7 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 
 // notDeployed returns a diagnostic saying that there is no stack to destroy at ref. The namesakes argument lists the stacks with the same
 // name that are deployed elsewhere.
-func notDeployed(ctx context.Context, b *backend, severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
+func notDeployed(ctx context.Context, b *backend, severity diag.Severity, ref addrs.StackRef, namesakes []addrs.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: severity, Code: "stack_not_deployed", Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, locate.DescribePlace(ref)),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
@@ -156,7 +155,7 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 	}
 	for _, s := range stacks {
 		ref := locate.TargetOf(s, b.selector.Home)
-		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at runlog.StackRef) bool { return at.Name != s.Name })
+		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at addrs.StackRef) bool { return at.Name != s.Name })
 		if len(namesakes) > 0 && !locate.IsAmong(namesakes, ref) {
 			b.streams.Diagnostics(diag.Diagnostics{notDeployed(ctx, b, diag.Warning, ref, namesakes)})
 		}

@@ -221,7 +221,7 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
 		command := "`slipway rehearse " + addrs.InCommand(audit.Stacks(root.Audit)...) + "`"
 		if failures[i].Stack != "" {
-			command = "`slipway rehearse " + addrs.InCommand(addrs.Outermost(addrs.OfEvent(failures[i]))) + "`"
+			command = "`slipway rehearse " + addrs.InCommand(addrs.Outermost(runlog.StackOf(failures[i]))) + "`"
 		}
 		defer pr.streams.Notice("To find all missing permissions at once, run %s.", command)
 	}

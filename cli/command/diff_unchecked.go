@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -20,16 +21,16 @@ func isIncomplete(warnings diag.Diagnostics) bool {
 // unreadableRuns warns of the stacks with an open run that the role may not read. Otherwise, the plan has named the interrupted runs.
 // A listing reads only the runs that match its filter, so it is denied only if there is one.
 func unreadableRuns(ctx context.Context, log runlog.Store, plans []plan.StackView) (warnings diag.Diagnostics) {
-	isDenied := func(stack runlog.StackRef) bool {
+	isDenied := func(stack addrs.StackRef) bool {
 		_, err := log.ListRuns(ctx, runlog.Filter{Open: true, Stack: stack})
 		return awscall.Denied(err)
 	}
-	if !isDenied(runlog.StackRef{}) {
+	if !isDenied(addrs.StackRef{}) {
 		return nil
 	}
 	among := planaddrs.Set(plans)
 	for _, v := range plans {
-		if v.Nested == nil && isDenied(runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
+		if v.Nested == nil && isDenied(addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: codes.NotChecked, Stack: v.Stack, Account: among.Account(planaddrs.Stack(v)),
 				Summary: "a run of the stack is in progress or was interrupted, so the state may lack its changes",

@@ -244,9 +244,9 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBe
 
 // uncheckedStacks returns the names of the stacks that a report lacks.
 func uncheckedStacks(stacks []*assembly.Stack, r tasks.DriftReport) (names []string) {
-	var checked []runlog.StackRef
+	var checked []addrs.StackRef
 	for _, s := range r.Stacks {
-		checked = append(checked, runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack})
+		checked = append(checked, addrs.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack})
 	}
 	for _, s := range stacks {
 		if !locate.IsAmong(checked, locate.RefOf(s)) {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -53,13 +54,13 @@ func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) 
 	}
 	for _, past := range *out.Report {
 		ref.Region = past.Region
-		log.add(runlog.StateAddress{StackRef: ref}, past.Run)
+		log.add(addrs.StateAddress{StackRef: ref}, past.Run)
 		log.reported[past.Run.RunID] = past.Events
 	}
 	return log, out.end(b.streams, false)
 }
 
-func (l sharedLog) add(at runlog.StateAddress, r state.DeploymentRun) {
+func (l sharedLog) add(at addrs.StateAddress, r state.DeploymentRun) {
 	l.others[r.RunID] = runlog.Header{
 		RunID: r.RunID, Root: r.RunID, Kind: runlog.KindStack, Command: runlog.Command(state.Printable(r.Command)),
 		Stack: at.StackRef, AccountPrefix: at.AccountPrefix, Status: runlog.StatusClosed, Result: runlog.Result(state.Printable(r.Result)),
@@ -69,7 +70,7 @@ func (l sharedLog) add(at runlog.StateAddress, r state.DeploymentRun) {
 
 // find adds the runs from the history files of every stack with the given name.
 func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack string, within locate.Scope) error {
-	found, err := within.List(ctx, l.states, func(ctx context.Context) ([]runlog.StateAddress, error) { return l.histories(ctx, objects, stack) }, stack)
+	found, err := within.List(ctx, l.states, func(ctx context.Context) ([]addrs.StateAddress, error) { return l.histories(ctx, objects, stack) }, stack)
 	if err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack st
 
 // histories returns the stacks with the given name that may have history files. A stack qualifies if it has a state file. A destroyed stack
 // also qualifies if its history files are still in the state bucket, where the cdkd tool would store them.
-func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]runlog.StateAddress, error) {
+func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]addrs.StateAddress, error) {
 	found, err := locate.Scope{}.Deployed(ctx, l.states, stack)
 	if err != nil {
 		return nil, err
@@ -100,8 +101,8 @@ func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, sta
 	for _, file := range files {
 		region, _, _ := strings.Cut(strings.TrimPrefix(file.Key, folder), "/")
 		ok := strings.HasPrefix(file.Key, layout.DeploymentEvents.Prefix(l.states.Prefix(), stack, region))
-		if ok && !slices.ContainsFunc(found, func(at runlog.StateAddress) bool { return !at.AccountPrefix && at.Region == region }) {
-			found = append(found, runlog.StateAddress{StackRef: runlog.StackRef{Account: l.states.Account(), Region: region, Name: stack}})
+		if ok && !slices.ContainsFunc(found, func(at addrs.StateAddress) bool { return !at.AccountPrefix && at.Region == region }) {
+			found = append(found, addrs.StateAddress{StackRef: addrs.StackRef{Account: l.states.Account(), Region: region, Name: stack}})
 		}
 	}
 	return found, nil

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -401,7 +402,7 @@ func outputsOf(ctx context.Context, plane plane.Plane, h runlog.Header, template
 }
 
 // position returns the index of ref in stacks, or len(stacks) if it is not there.
-func position(stacks []*assembly.Stack, ref runlog.StackRef) int {
+func position(stacks []*assembly.Stack, ref addrs.StackRef) int {
 	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return locate.IsStack(s, ref) && s.Account == ref.Account }); i >= 0 {
 		return i
 	}
@@ -411,7 +412,7 @@ func position(stacks []*assembly.Stack, ref runlog.StackRef) int {
 	return len(stacks)
 }
 
-func templateOf(stacks []*assembly.Stack, ref runlog.StackRef) []byte {
+func templateOf(stacks []*assembly.Stack, ref addrs.StackRef) []byte {
 	if i := position(stacks, ref); i < len(stacks) {
 		return stacks[i].Template
 	}

@@ -49,7 +49,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 	}
 	defer b.close(&err)
 	if b.plane.Capabilities().Reports != nil {
-		named := runlog.StackRef{Account: b.selector.Scope.Account, Region: b.selector.Scope.Region, Name: stack}
+		named := addrs.StackRef{Account: b.selector.Scope.Account, Region: b.selector.Scope.Region, Name: stack}
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "the callers of a control plane can't remove a lock",
 			Detail: "it is in the control plane's state bucket",
@@ -93,7 +93,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 
 // revokeHolder fences the run that holds a lock, and returns warnings about what that leaves. The lock is removed even if the fence fails,
 // because the run notices its loss before each wave.
-func revokeHolder(ctx context.Context, b *backend, at runlog.StateAddress) diag.Diagnostics {
+func revokeHolder(ctx context.Context, b *backend, at addrs.StateAddress) diag.Diagnostics {
 	revoke := b.plane.Capabilities().Revoke
 	held, err := locate.StatesOf(b.plane).Of(at).ReadLock(ctx)
 	runID, ours := state.RunOfOwner(held.Owner)
@@ -112,7 +112,7 @@ func revokeHolder(ctx context.Context, b *backend, at runlog.StateAddress) diag.
 }
 
 // leftBehindBy returns a warning that names what a run may leave in the account if it is given up now, or nil if that is nothing.
-func (b *backend) leftBehindBy(ctx context.Context, runID string, stack runlog.StackRef) diag.Diagnostics {
+func (b *backend) leftBehindBy(ctx context.Context, runID string, stack addrs.StackRef) diag.Diagnostics {
 	open, err := waits.Of(ctx, b.plane.Log(), runID)
 	knowsLeaves := err == nil
 	if errors.Is(err, runlog.ErrNotFound) && b.global.Direct {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func newGC(inv *invocation) *cobra.Command {
@@ -98,7 +98,7 @@ const notInOnboardedAccounts = "Slipway does not clean onboarded accounts, becau
 // noticeOtherAccounts names the accounts that have stacks in the state bucket, and whose assets stay.
 func noticeOtherAccounts(ctx context.Context, b *backend, own string) {
 	deployed, _ := locate.Scope{}.Deployed(ctx, locate.StatesOf(b.plane), "") // The result does not depend on this notice.
-	others := collections.SortUnique(collections.Map(deployed, func(at runlog.StateAddress) string { return at.Account }))
+	others := collections.SortUnique(collections.Map(deployed, func(at addrs.StateAddress) string { return at.Account }))
 	others = slices.DeleteFunc(others, func(account string) bool { return account == own })
 	if len(others) > 0 {
 		b.streams.Notice("%s. The assets of these accounts stay: %s.", notInOnboardedAccounts, locate.Abridged(others))

@@ -15,9 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // groupWorld runs commands on an app whose stacks change, in a sandbox with a clock that the test advances.
@@ -108,8 +108,8 @@ func (w groupWorld) expect(code int, command string, texts ...string) {
 func (w groupWorld) wantStacks(want ...string) {
 	w.Helper()
 	list, err := locate.StatesOf(w.plane).List(w.Context())
-	list = slices.DeleteFunc(list, func(at runlog.StateAddress) bool { return w.isTwin(at.StackRef) })
-	got := collections.Map(list, func(at runlog.StateAddress) string { return at.Name })
+	list = slices.DeleteFunc(list, func(at addrs.StateAddress) bool { return w.isTwin(at.StackRef) })
+	got := collections.Map(list, func(at addrs.StateAddress) string { return at.Name })
 	if err != nil || !slices.Equal(got, want) {
 		w.Fatalf("the deployed stacks are %q (%v), want %q", got, err, want)
 	}
@@ -121,7 +121,7 @@ func (w groupWorld) live() []string {
 	if err != nil {
 		w.Fatal(err)
 	}
-	list = slices.DeleteFunc(list, func(r sandbox.Resource) bool { return w.isTwin(runlog.StackRef{Account: r.Account, Region: r.Region}) })
+	list = slices.DeleteFunc(list, func(r sandbox.Resource) bool { return w.isTwin(addrs.StackRef{Account: r.Account, Region: r.Region}) })
 	return collections.SortUnique(collections.Map(list, func(r sandbox.Resource) string { return r.Identifier }))
 }
 

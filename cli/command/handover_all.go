@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -52,7 +53,7 @@ func handOver(ctx context.Context, inv *invocation, f ownershipFlags, args []str
 // handOverSeveral hands over one stack at a time. It checks all stacks before it changes one. The run of a stack that was handed over
 // earlier changes nothing, so the command can be repeated.
 func handOverSeveral(ctx context.Context, b *backend, d desired, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) error {
-	d.stacks = assembly.SourcesFirst(b.selector.WithoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return locate.TargetOf(s, b.selector.Home) })
+	d.stacks = assembly.SourcesFirst(b.selector.WithoutEmpty(d.stacks), func(s *assembly.Stack) addrs.StackRef { return locate.TargetOf(s, b.selector.Home) })
 	h := appHandover{backend: b, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
 	h.call.options.WaitForLock = int(f.task.given.LockTimeout.Seconds())
 	question := "Migrate these to CloudFormation?"

@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // stagedWorld has the Stages Dev and Prod, in each of which the stack Api reads an output of the stack Data.
@@ -92,7 +92,7 @@ func (w stagedWorld) synthStages(queue string, timeout int) map[string]string {
 
 // production returns the states of the Stage Prod, and the stacks that CloudFormation has of it.
 func (w stagedWorld) production() map[string]string {
-	found, err := advice.States(w.Context(), w.plane, func(s runlog.StackRef) bool { return strings.HasPrefix(s.Name, "Prod") })
+	found, err := advice.States(w.Context(), w.plane, func(s addrs.StackRef) bool { return strings.HasPrefix(s.Name, "Prod") })
 	if err != nil {
 		w.Fatal(err)
 	}

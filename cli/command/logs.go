@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 type logsFlags struct {
@@ -146,7 +146,7 @@ func findLogs(ctx context.Context, inv *invocation, addresses []string) (groups 
 }
 
 // logReaders returns the reader of a stack's log groups.
-type logReaders = func(runlog.StackRef) functionlogs.Reader
+type logReaders = func(addrs.StackRef) functionlogs.Reader
 
 // openLogs returns the readers of a mode's log groups, which also work after its Plane is closed. It returns nil in the sandbox.
 func openLogs(ctx context.Context, inv *invocation, b *backend) (logReaders, error) {

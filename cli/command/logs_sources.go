@@ -6,8 +6,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // logSources returns the deployed resources that the addresses refer to, or else those of the app's stacks.
@@ -81,8 +81,8 @@ func (b *backend) sourcesIn(ctx context.Context, load functionlogs.Loader, place
 
 // loadOnce returns a Loader that reads each stack's state only once. With a control plane, each read is a run.
 func loadOnce(load functionlogs.Loader) functionlogs.Loader {
-	loaded := map[runlog.StackRef]*state.Record{}
-	return func(ctx context.Context, ref runlog.StackRef) (*state.Record, error) {
+	loaded := map[addrs.StackRef]*state.Record{}
+	return func(ctx context.Context, ref addrs.StackRef) (*state.Record, error) {
 		if rec, ok := loaded[ref]; ok {
 			return rec, nil
 		}

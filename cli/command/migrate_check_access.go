@@ -32,7 +32,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file chooses the accounts, the regions and the credentials of `slipway migrate --check`.
@@ -45,7 +44,7 @@ func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, pat
 	}
 	clients.TagsOptional = true
 
-	home := runlog.StackRef{Name: "check", Account: cmp.Or(g.Account, synth.RoleAccount(g.RoleARN), clients.Own), Region: clients.Base.Region}
+	home := addrs.StackRef{Name: "check", Account: cmp.Or(g.Account, synth.RoleAccount(g.RoleARN), clients.Own), Region: clients.Base.Region}
 	places, err := patternsByPlace(locate.Scope{Account: g.Account}, home, patterns)
 	if err != nil {
 		return nil, nil, err
@@ -71,18 +70,18 @@ func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, pat
 }
 
 // patternsByPlace sorts the names and globs of CloudFormation stacks by the accounts and regions of their addresses.
-func patternsByPlace(scope locate.Scope, home runlog.StackRef, patterns []string) (map[runlog.StackRef][]string, error) {
+func patternsByPlace(scope locate.Scope, home addrs.StackRef, patterns []string) (map[addrs.StackRef][]string, error) {
 	if len(patterns) == 0 {
 		patterns = []string{"*"}
 	}
 
-	places := map[runlog.StackRef][]string{}
+	places := map[addrs.StackRef][]string{}
 	for _, pattern := range patterns {
 		if arn.IsARN(pattern) {
 			pattern = cfn.Name(pattern)
 		}
 		a := addrs.ParseStack(pattern)
-		place := runlog.StackRef{Name: home.Name, Account: cmp.Or(a.Account, home.Account), Region: cmp.Or(a.Region, home.Region)}
+		place := addrs.StackRef{Name: home.Name, Account: cmp.Or(a.Account, home.Account), Region: cmp.Or(a.Region, home.Region)}
 		if _, err := scope.Narrowed(pattern, place); err != nil {
 			return nil, err
 		}

@@ -20,15 +20,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // refuseMissingMoves refuses a deploy of some stacks if the file of moves beside cdk.json would move a stateful resource, and their assembly
 // would not. The assembly has no copy or an older one after `cdk synth`, and an older one after `refactor --write`. home has the account
 // and the region of environment-agnostic stacks.
-func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) error {
+func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, home addrs.StackRef) error {
 	copied, err := appmoves.File(asm)
 	if err != nil {
 		return err
@@ -99,9 +99,9 @@ func (b *backend) refuseRolloutWithoutMoves(ctx context.Context, o *spec.Order, 
 	if err != nil {
 		return err
 	}
-	targets := map[runlog.StackRef][]spec.Target{}
+	targets := map[addrs.StackRef][]spec.Target{}
 	for _, t := range o.Targets() {
-		home := runlog.StackRef{Account: cmp.Or(t.Place.Account, account), Region: cmp.Or(t.Place.Region, region)}
+		home := addrs.StackRef{Account: cmp.Or(t.Place.Account, account), Region: cmp.Or(t.Place.Region, region)}
 		targets[home] = append(targets[home], t)
 	}
 	for _, home := range slices.SortedFunc(maps.Keys(targets), stackgroup.Compare) {

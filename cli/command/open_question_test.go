@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // newcomer is a user at a terminal, in an account that has nothing and rejects every write.
@@ -186,7 +186,7 @@ func TestTheAdviceOfAMigrationCheckHasAMode(t *testing.T) {
 			t.Fatal(err)
 		}
 		adviseDirect(t.Context(), inv)
-		checked := tasks.NewCheckedStack(runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "Data"})
+		checked := tasks.NewCheckedStack(addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "Data"})
 		checked.Verdict = tasks.VerdictReady
 		inv.streams.MigrationCheck([]tasks.CheckedStack{checked})
 		if !strings.Contains(output(), want) {

@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func newOutputs(inv *invocation) *cobra.Command {
@@ -149,7 +148,7 @@ func declaredOutputs(p locate.Place) []string {
 // printOutputsByStack prints the outputs of those stacks of the app that are deployed. With stableKeys, the keys of --env also depend on the
 // outputs that are only declared, so that a key does not change when another of the stacks is deployed.
 func (b *backend) printOutputsByStack(ctx context.Context, places []locate.Place, stableKeys bool) error {
-	names := addrs.Of(collections.Map(places, func(p locate.Place) runlog.StackRef { return p.Stack })...)
+	names := addrs.Of(collections.Map(places, func(p locate.Place) addrs.StackRef { return p.Stack })...)
 	byStack := map[string]map[string]any{}
 	declared := map[string][]string{}
 	var undeployed []string

@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // ownClients returns AWS clients that use the user's own credentials. For other accounts, they use the same roles and profiles as
@@ -118,7 +118,7 @@ func ownLogs(ctx context.Context, g globalFlags, clk clock.Clock) (logReaders, e
 
 // logsOf returns the readers of log groups that use some clients. session only names the sessions of assumed roles.
 func logsOf(clients *accounts.Accounts, session string, clk clock.Clock) logReaders {
-	return func(stack runlog.StackRef) functionlogs.Reader {
+	return func(stack addrs.StackRef) functionlogs.Reader {
 		as := acting.Acting{Stack: stack, RunID: session, Role: acting.Role{ARN: clients.Roles[stack.Account]}}
 		return awslogs.Reader(clients.Config(stack.Account, stack.Region), as, clk)
 	}

@@ -82,7 +82,7 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 		return err
 	}
 	ask.Own = stored.target.Account
-	ask.Stack = runlog.StackRef{
+	ask.Stack = addrs.StackRef{
 		Name: stack.Name, Account: cmp.Or(stack.Account, inv.global.Account, ask.Own), Region: cmp.Or(stack.Region, inv.global.Region, stored.region),
 	}
 	doc := explanationOf(policy, ask, inv.clock.Now())
@@ -146,7 +146,7 @@ func explanationOf(policy admission.Policy, ask admission.Ask, now time.Time) vi
 		doc.Role = role.ARN
 	}
 
-	frozen := policy.Freezes.Match(doc.Caller, []runlog.StackRef{ask.Stack}, now)
+	frozen := policy.Freezes.Match(doc.Caller, []addrs.StackRef{ask.Stack}, now)
 	if frozen != nil && doc.Allowed && freeze.Binds(ask.Command) {
 		doc.Allowed = false
 		doc.Freeze = &views.ExplainedFreeze{Reason: frozen.Reason, Until: frozen.Until}

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -84,7 +85,7 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	if found.HasErrors() {
 		return found
 	}
-	found = append(found, policyfile.Undeployed(policy, stored.target.Now, func() ([]runlog.StackRef, error) { return stored.deployed(ctx) })...)
+	found = append(found, policyfile.Undeployed(policy, stored.target.Now, func() ([]addrs.StackRef, error) { return stored.deployed(ctx) })...)
 
 	doc := views.PolicyDocument{Location: stored.location, Changes: policyfile.Diff(stored.body, body), Warnings: found}
 	to := inv.streams.Out

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -28,7 +29,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // storedPolicy is the admission policy as it was when the command began, and the control plane that it belongs to.
@@ -147,9 +147,9 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 }
 
 // deployed returns the stacks of all accounts that have state in the policy's bucket.
-func (p *storedPolicy) deployed(ctx context.Context) ([]runlog.StackRef, error) {
+func (p *storedPolicy) deployed(ctx context.Context) ([]addrs.StackRef, error) {
 	all, err := stackstate.New(p.states, nil).List(ctx)
-	return collections.Map(all, func(at runlog.StateAddress) runlog.StackRef { return at.StackRef }), err
+	return collections.Map(all, func(at addrs.StateAddress) addrs.StackRef { return at.StackRef }), err
 }
 
 func (p *storedPolicy) read(ctx context.Context) error {

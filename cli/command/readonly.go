@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -37,7 +38,7 @@ type readOnlyPlane struct {
 // Capabilities implements Plane.
 func (p readOnlyPlane) Capabilities() plane.Capabilities {
 	can := p.Plane.Capabilities()
-	can.Recover = func(ctx context.Context, stacks func(runlog.StackRef) bool) error {
+	can.Recover = func(ctx context.Context, stacks func(addrs.StackRef) bool) error {
 		reportInterrupted(ctx, p.streams, p.Plane, func(h runlog.Header) bool { return stacks(h.Stack) })
 		return nil
 	}

@@ -23,7 +23,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // refactorFlags are the flags of refactor.
@@ -220,7 +219,7 @@ func resolveMoves(ctx context.Context, b *backend, d desired, in *tasks.Refactor
 	deployed := b.addresses.ReadResources(ctx, d.stacks, sources).List
 	declared := b.selector.DeclaredResources(d.asm, d.stacks)
 	inApp := sync.OnceValue(func() func(string) bool {
-		return moves.InApp(appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) runlog.StackRef { return runlog.StackRef{Name: s.Name} }))
+		return moves.InApp(appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) addrs.StackRef { return addrs.StackRef{Name: s.Name} }))
 	})
 	var resolved []tasks.Move
 	for _, m := range in.Moves {

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // departedStacks returns the stacks outside the app from which a refactor may take resources: those that the user has named, and those of
@@ -26,24 +25,24 @@ func departedStacks(ctx context.Context, b *backend, d desired, in *tasks.Refact
 	if err != nil {
 		return nil, err
 	}
-	own := collections.Map(d.stacks, func(s *assembly.Stack) runlog.StackRef {
-		return runlog.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
+	own := collections.Map(d.stacks, func(s *assembly.Stack) addrs.StackRef {
+		return addrs.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
 	})
-	unusable := func(ref runlog.StackRef) bool {
+	unusable := func(ref addrs.StackRef) bool {
 		return slices.ContainsFunc(d.asm.Stacks, func(s *assembly.Stack) bool { return s.Name == ref.Name || s.ID == ref.Name }) ||
-			!slices.ContainsFunc(own, func(s runlog.StackRef) bool { return s.Account == ref.Account && s.Region == ref.Region })
+			!slices.ContainsFunc(own, func(s addrs.StackRef) bool { return s.Account == ref.Account && s.Region == ref.Region })
 	}
 	found, err := groupMembers(ctx, b, own, unusable)
 	if err != nil {
 		return nil, err
 	}
-	found = slices.DeleteFunc(found, func(ref runlog.StackRef) bool { return slices.Contains(in.Ignored, ref.Name) })
+	found = slices.DeleteFunc(found, func(ref addrs.StackRef) bool { return slices.Contains(in.Ignored, ref.Name) })
 	for _, name := range in.Named {
 		for _, s := range own {
-			found = append(found, runlog.StackRef{Account: s.Account, Region: s.Region, Name: name})
+			found = append(found, addrs.StackRef{Account: s.Account, Region: s.Region, Name: name})
 		}
 	}
-	var possible []runlog.StackRef
+	var possible []addrs.StackRef
 	for _, m := range in.Moves {
 		from, _, plain := strings.Cut(m.From, ".")
 		to, _, _ := strings.Cut(m.To, ".")
@@ -53,13 +52,13 @@ func departedStacks(ctx context.Context, b *backend, d desired, in *tasks.Refact
 				return nil, err
 			}
 			possible = append(possible, sources...)
-		} else if i := slices.IndexFunc(own, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(to) }); i >= 0 {
-			found = append(found, runlog.StackRef{Account: own[i].Account, Region: own[i].Region, Name: state.OutermostStack(from)})
+		} else if i := slices.IndexFunc(own, func(s addrs.StackRef) bool { return s.Name == state.OutermostStack(to) }); i >= 0 {
+			found = append(found, addrs.StackRef{Account: own[i].Account, Region: own[i].Region, Name: state.OutermostStack(from)})
 		} else if target := addrs.ParseStack(m.To); target.Account != "" {
-			found = append(found, runlog.StackRef{Account: target.Account, Region: target.Region, Name: state.OutermostStack(from)})
+			found = append(found, addrs.StackRef{Account: target.Account, Region: target.Region, Name: state.OutermostStack(from)})
 		}
 	}
-	stacksAt := func(refs []runlog.StackRef) []*assembly.Stack {
+	stacksAt := func(refs []addrs.StackRef) []*assembly.Stack {
 		refs = slices.DeleteFunc(slices.Clone(refs), unusable)
 		slices.SortFunc(refs, stackgroup.Compare)
 		return collections.Map(slices.Compact(refs), locate.StackAt)
@@ -75,7 +74,7 @@ func departedStacks(ctx context.Context, b *backend, d desired, in *tasks.Refact
 		}
 	}
 	// The beginning of a path may equal the name of an unrelated stack.
-	possible = slices.DeleteFunc(possible, func(ref runlog.StackRef) bool {
+	possible = slices.DeleteFunc(possible, func(ref addrs.StackRef) bool {
 		return !slices.ContainsFunc(in.Moves, func(m tasks.Move) bool {
 			stack, _, _ := strings.Cut(m.From, ".")
 			return state.OutermostStack(stack) == ref.Name && locate.Scope{Account: m.Account, Region: m.Region}.Has(ref)
@@ -85,17 +84,17 @@ func departedStacks(ctx context.Context, b *backend, d desired, in *tasks.Refact
 }
 
 // sourcesOf returns the stacks from which an entry takes resources. own has the place of each selected stack.
-func sourcesOf(entry moves.Entry, d desired, own []runlog.StackRef) []runlog.StackRef {
+func sourcesOf(entry moves.Entry, d desired, own []addrs.StackRef) []addrs.StackRef {
 	var app []moves.Stack
 	for i, ref := range own {
 		app = append(app, moves.Stack{StackRef: ref, Path: d.stacks[i].DisplayName, Stage: d.stacks[i].Stage()})
 	}
-	return collections.Map(moves.Resolve([]moves.Entry{entry}, app, nil).Uses(), func(u moves.Use) runlog.StackRef { return u.Stack })
+	return collections.Map(moves.Resolve([]moves.Entry{entry}, app, nil).Uses(), func(u moves.Use) addrs.StackRef { return u.Stack })
 }
 
 // groupMembers returns the stacks of the app's group. That is the only group with stacks of the app or, if there is none, the group in
 // cdk.json. An app whose stacks are in several groups has no group, because a shared stack may be in that of another variant.
-func groupMembers(ctx context.Context, b *backend, own []runlog.StackRef, unusable func(runlog.StackRef) bool) ([]runlog.StackRef, error) {
+func groupMembers(ctx context.Context, b *backend, own []addrs.StackRef, unusable func(addrs.StackRef) bool) ([]addrs.StackRef, error) {
 	configured, err := groupSetting()
 	if err != nil {
 		return nil, err
@@ -114,12 +113,12 @@ func groupMembers(ctx context.Context, b *backend, own []runlog.StackRef, unusab
 	if groups, err = b.readGroups(ctx, groups[0].Name); err != nil || len(groups) == 0 {
 		return nil, err
 	}
-	return collections.Map(groups[0].Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef }), nil
+	return collections.Map(groups[0].Stacks, func(e stackgroup.Entry) addrs.StackRef { return e.StackRef }), nil
 }
 
 // stacksInPath returns the deployed stack outside the app that a path begins with, such as Prod-Data for Prod/Data/Orders. It returns one
 // for each account and region that has it, unless the path names them.
-func stacksInPath(ctx context.Context, b *backend, path string, unusable func(runlog.StackRef) bool) ([]runlog.StackRef, error) {
+func stacksInPath(ctx context.Context, b *backend, path string, unusable func(addrs.StackRef) bool) ([]addrs.StackRef, error) {
 	for i := strings.LastIndexByte(path, '/'); i > 0; i = strings.LastIndexByte(path[:i], '/') {
 		a := addrs.ParseStack(path[:i])
 		deployed, err := b.selector.DeployedWithNames(ctx, []*assembly.Stack{{Name: a.DefaultName()}})
@@ -127,7 +126,7 @@ func stacksInPath(ctx context.Context, b *backend, path string, unusable func(ru
 			return nil, err
 		}
 		a.Name = a.DefaultName()
-		if deployed = slices.DeleteFunc(deployed, func(ref runlog.StackRef) bool { return !a.Matches(ref) }); len(deployed) > 0 {
+		if deployed = slices.DeleteFunc(deployed, func(ref addrs.StackRef) bool { return !a.Matches(ref) }); len(deployed) > 0 {
 			return slices.DeleteFunc(deployed, unusable), nil
 		}
 	}

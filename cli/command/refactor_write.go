@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -51,8 +52,8 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	if err != nil {
 		return *out.Report, err
 	}
-	app := appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) runlog.StackRef {
-		return runlog.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
+	app := appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) addrs.StackRef {
+		return addrs.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
 	})
 	found := out.Report.Entries
 	entries := collections.Map(found, func(e tasks.NewEntry) moves.Entry { return moves.Entry{From: e.From, To: e.To} })

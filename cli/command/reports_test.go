@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -231,7 +232,7 @@ func TestTheExamplePolicyLetsOnlyOneRoleDeploy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stack := runlog.StackRef{Account: "111122223333", Name: "web-prod"}
+	stack := addrs.StackRef{Account: "111122223333", Name: "web-prod"}
 	for who, allowed := range map[string]string{"AROAEXAMPLEPLAN:job": "plan", "AROAEXAMPLEDEPLOY:job": "plan deploy cancel"} {
 		for _, command := range []runlog.Command{"plan", "deploy", "cancel", "destroy"} {
 			_, refusal := policy.Decide(admission.Ask{Who: admission.Who{Principal: who}, Command: command, Of: runlog.CommandDeploy, Stack: stack, Own: stack.Account})

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/flowcheck"
@@ -16,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // checkRollout rejects an invalid rollout before anything is stored or uploaded. It also sets the account and the region of o.Origin.
@@ -89,7 +89,7 @@ func previousValues(ctx context.Context, p plane.Plane) flowcheck.Previous {
 // dueMoves returns a function that reports whether the state has the source of a move. If the function can't find out, as with a control
 // plane, it returns false, and the rollout's deploy decides.
 func dueMoves(ctx context.Context, p plane.Plane) func(moves.Link) bool {
-	stored := map[runlog.StackRef][]moves.Resource{}
+	stored := map[addrs.StackRef][]moves.Resource{}
 	return func(l moves.Link) bool {
 		if p == nil {
 			return false

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -53,7 +54,7 @@ func (f *auditFlags) beginning(now time.Time) time.Time {
 }
 
 // auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`. See cut for gap.
-func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
 		return nil, "", usage("--since must be longer ago than --until, and neither can be negative", "")
 	}
@@ -69,7 +70,7 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []run
 	if !f.All {
 		filter.Except = tasks.ReadingCommands
 	}
-	filters := collections.Map(orAllStacks(stacks), func(stack runlog.StackRef) audit.Filter {
+	filters := collections.Map(orAllStacks(stacks), func(stack addrs.StackRef) audit.Filter {
 		one := filter
 		one.Stack = stack
 		one.Stack.Account = cmp.Or(stack.Account, b.selector.Scope.Account)
@@ -119,7 +120,7 @@ func searchAll(ctx context.Context, b *backend, filters []audit.Filter, limit in
 	if limit == 0 || len(filters) > 1 {
 		whole := filters[0]
 		if len(filters) > 1 {
-			whole.Stack = runlog.StackRef{} // A search for each stack would read the same records again.
+			whole.Stack = addrs.StackRef{} // A search for each stack would read the same records again.
 		}
 		list, err := searchAudit(ctx, b, whole)
 		if !codes.InError(err, codes.TooManyRuns) {

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -139,7 +140,7 @@ func noticeWaitingRollouts(ctx context.Context, b *backend) {
 }
 
 // findRuns returns the runs of some stacks, or of all stacks, from the source that the flags need. See cut for gap.
-func findRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func findRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	switch {
 	case f.resource != "":
 		return resourceRuns(ctx, b, f, stacks)
@@ -151,7 +152,7 @@ func findRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog
 
 // recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least locate.ListedRuns of them. Without a
 // limit, it reads all runs since the beginning of the search.
-func recentRuns(ctx context.Context, log runlog.Store, stack runlog.StackRef, f *runsListFlags, now time.Time) ([]runlog.Header, error) {
+func recentRuns(ctx context.Context, log runlog.Store, stack addrs.StackRef, f *runsListFlags, now time.Time) ([]runlog.Header, error) {
 	filter := runlog.Filter{Stack: stack, Limit: max(locate.ListedRuns, f.Limit)}
 	if f.Limit == 0 {
 		filter = runlog.Filter{Stack: stack, Since: f.audit.beginning(now)}
@@ -205,10 +206,10 @@ func withOpenRuns(ctx context.Context, log runlog.Store, recent []runlog.Header)
 }
 
 // loggedRuns returns the newest runs of the run log. See cut for gap.
-func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	history := runchanges.NewHistory(b.plane)
 	b.findDirectRuns(ctx, history, stacks)
-	lists, err := parallel.Map(orAllStacks(stacks), func(stack runlog.StackRef) ([]runlog.Header, error) {
+	lists, err := parallel.Map(orAllStacks(stacks), func(stack addrs.StackRef) ([]runlog.Header, error) {
 		return recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.clock.Now())
 	})
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 )
 
 // resourceRuns returns the newest runs that have changed the resource f.resource, or have tried to. See cut for gap.
-func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	// The log can't filter by an outermost stack, and the resource may be in a nested one.
 	history := runchanges.NewHistory(b.plane)
 	b.findDirectRuns(ctx, history, orAllStacks(nil))
-	all, err := recentRuns(ctx, history, runlog.StackRef{}, f, b.clock.Now())
+	all, err := recentRuns(ctx, history, addrs.StackRef{}, f, b.clock.Now())
 	if err != nil {
 		return nil, "", err
 	}

@@ -11,12 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // selectRuns returns the stacks whose runs are listed, if any, and sets f.resource. The argument and --stack each take a stack or a resource.
 // An empty account or region of a stack matches all.
-func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string) ([]runlog.StackRef, error) {
+func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string) ([]addrs.StackRef, error) {
 	if len(args) > 0 {
 		f.resource = args[0]
 		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && locate.IsKnownStack(ctx, b.plane, a.Name+a.Nested) {
@@ -42,12 +41,12 @@ func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string
 		return nil, nil
 	}
 	b.selector.Scope = b.addresses.ScopeOf(places[0])
-	return []runlog.StackRef{{Region: stack.Region, Name: stack.Name}}, nil
+	return []addrs.StackRef{{Region: stack.Region, Name: stack.Name}}, nil
 }
 
 // selectStageOrGlob takes an argument that no resource has matched for a Stage or a glob. It returns no stacks if it is neither. A resource
 // comes first, because it needs no app, and because its path may look like a glob, as that of the route /{id} does.
-func selectStageOrGlob(ctx context.Context, b *backend, f *runsListFlags) ([]runlog.StackRef, error) {
+func selectStageOrGlob(ctx context.Context, b *backend, f *runsListFlags) ([]addrs.StackRef, error) {
 	places, err := placesOfRuns(ctx, b, f.resource)
 	switch {
 	case err == nil:
@@ -72,24 +71,24 @@ func placesOfRuns(ctx context.Context, b *backend, address string) ([]locate.Pla
 }
 
 // chosenStacks returns the stacks of a Stage or a glob. An environment-agnostic stack has runs wherever it was deployed.
-func chosenStacks(b *backend, places []locate.Place) []runlog.StackRef {
-	return collections.Map(places, func(p locate.Place) runlog.StackRef {
+func chosenStacks(b *backend, places []locate.Place) []addrs.StackRef {
+	return collections.Map(places, func(p locate.Place) addrs.StackRef {
 		if p.Declared == nil {
 			return p.Stack
 		}
-		return runlog.StackRef{Account: cmp.Or(p.Declared.Account, b.selector.Scope.Account), Region: p.Declared.Region, Name: p.Stack.Name}
+		return addrs.StackRef{Account: cmp.Or(p.Declared.Account, b.selector.Scope.Account), Region: p.Declared.Region, Name: p.Stack.Name}
 	})
 }
 
 // isSelected reports whether one of the stacks of selectRuns matches a run's stack.
-func isSelected(stacks []runlog.StackRef, of runlog.StackRef) bool {
-	return slices.ContainsFunc(stacks, func(s runlog.StackRef) bool { return locate.IsAmong([]runlog.StackRef{of}, s) })
+func isSelected(stacks []addrs.StackRef, of addrs.StackRef) bool {
+	return slices.ContainsFunc(stacks, func(s addrs.StackRef) bool { return locate.IsAmong([]addrs.StackRef{of}, s) })
 }
 
 // orAllStacks returns the stacks, or the one filter that matches every stack if there are none.
-func orAllStacks(stacks []runlog.StackRef) []runlog.StackRef {
+func orAllStacks(stacks []addrs.StackRef) []addrs.StackRef {
 	if len(stacks) == 0 {
-		return []runlog.StackRef{{}}
+		return []addrs.StackRef{{}}
 	}
 	return stacks
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -66,7 +67,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		}
 		if !searched[word] {
 			searched[word] = true
-			b.findDirectRuns(ctx, history, []runlog.StackRef{{Account: within.Account, Name: word}}, word)
+			b.findDirectRuns(ctx, history, []addrs.StackRef{{Account: within.Account, Name: word}}, word)
 		}
 		return within.ResolveRun(ctx, locate.WithUnbegun(b.plane, history), word)
 	})

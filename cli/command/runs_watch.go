@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -68,7 +67,7 @@ func runRunsWatch(ctx context.Context, inv *invocation, args []string, untilAppr
 		return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
 	}
 	pr := newProgress(b, "Run "+h.RunID, views.Expectation{})
-	views.SetStacks(pr.view, addrs.OfRuns(family))
+	views.SetStacks(pr.view, runlog.StacksOf(family))
 	root, err := watch(ctx, readOnlyPlane{b.plane, inv.streams}, pr.follower, h.RunID)
 	if err != nil {
 		if errors.Is(context.Cause(ctx), errInterrupted) {

@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // appliedSettings records which cdk.json settings are in effect. Each string field holds a description of one setting, for use in messages.
@@ -227,7 +227,7 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 	return moved.Err()
 }
 
-func (a appliedSettings) movedStack(was, now runlog.StackRef) diag.Diagnostic {
+func (a appliedSettings) movedStack(was, now addrs.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "stack_would_move", Summary: a.profileAndRegion() + " would move stack " + now.Name,
 		Detail: "the stack is deployed in " + locate.DescribePlace(was) + ", and the setting sends it to " + locate.DescribePlace(now) + ", where it has no state",

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func newStateBrowse(inv *invocation) *cobra.Command {
@@ -40,7 +39,7 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 	var record any
 	if format.Unmarshal(redactInstanceID(body), &record) != nil {
 		a := addrs.ParseStack(args[0])
-		stack := runlog.StackRef{Account: a.Account, Region: a.Region, Name: a.Name + a.Nested}
+		stack := addrs.StackRef{Account: a.Account, Region: a.Region, Name: a.Name + a.Nested}
 		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", "`slipway state pull "+addrs.InCommand(stack)+"` prints it as it is.")
 	}
 	member, ok := jsonvalue.At(record, args[1:])

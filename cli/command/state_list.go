@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -39,14 +40,14 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 	if err != nil {
 		return err
 	}
-	interrupted := map[runlog.StackRef]bool{}
+	interrupted := map[addrs.StackRef]bool{}
 	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool {
 		interrupted[h.Stack] = true
 		return cmp.Or(b.selector.Scope.Account, h.Stack.Account) == h.Stack.Account
 	})
 	entries := []views.StateEntry{}
 	for _, e := range list.Stacks {
-		if interrupted[runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}] {
+		if interrupted[addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}] {
 			e.Status = stacklist.Interrupted
 		}
 		entries = append(entries, views.StateEntry(e))

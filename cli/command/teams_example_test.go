@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -44,7 +45,7 @@ func TestWhatTheExampleForTeamsAllowsOnAPermanentStack(t *testing.T) {
 			for _, command := range commands {
 				ask := admission.Ask{
 					Who: admission.Who{Principal: teamsRoleID(c.role) + ":ann"}, Command: runlog.Command(command), Of: runlog.CommandDeploy,
-					Stack: runlog.StackRef{Account: account, Name: c.stack}, Own: teamsControlAccount,
+					Stack: addrs.StackRef{Account: account, Name: c.stack}, Own: teamsControlAccount,
 				}
 				if _, refusal := policy.Decide(ask); refusal != nil {
 					continue
@@ -130,7 +131,7 @@ func teamsRequests(who admission.Who) (asks []admission.Ask) {
 				for _, o := range options {
 					asks = append(asks, admission.Ask{
 						Who: who, Command: runlog.Command(command), Of: runlog.CommandDeploy, Options: o,
-						Stack: runlog.StackRef{Account: account, Name: stack}, Own: teamsControlAccount,
+						Stack: addrs.StackRef{Account: account, Name: stack}, Own: teamsControlAccount,
 					})
 				}
 			}

@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	stores "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -72,7 +73,7 @@ func (u *upgrade) uploadsAreReadable() {
 	// A user of a control plane gets plans and outputs from the report file of each run. Check that the old release's reports can still be
 	// read that way.
 	caller := remote.Connect(fakeplane.Config(u.cloud), d, fakeaws.UserID)
-	network := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "network"}
+	network := addrs.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "network"}
 	runs, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{})
 	u.check(err)
 	first := runs[len(runs)-1]

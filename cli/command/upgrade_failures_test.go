@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -55,7 +56,7 @@ func (u *upgrade) exhaustedDeleteIsTriedOnce() {
 	}
 
 	u.withStores(func(_ *state.Store, log runlog.Store) {
-		head, err := log.Head(u.Context(), runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "busy"})
+		head, err := log.Head(u.Context(), addrs.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "busy"})
 		u.check(err)
 		ops, err := log.Ops(u.Context(), head)
 		u.check(err)

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -311,7 +312,7 @@ func (u *upgrade) historyIsReadable() {
 			u.wantSameJSON("an event of --json-into", line, events[e.RunID+e.ID])
 		}
 
-		partner := runlog.StackRef{Account: releases.PartnerAccount, Region: fakeaws.Region, Name: "partner"}
+		partner := addrs.StackRef{Account: releases.PartnerAccount, Region: fakeaws.Region, Name: "partner"}
 		head, err := log.Head(u.Context(), partner)
 		u.check(err)
 		h, err := log.Header(u.Context(), head)

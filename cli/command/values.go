@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -59,10 +59,10 @@ type valueScope struct {
 	template *template.Template
 	// given are the values that the command or the app gives to parameters.
 	given map[string]string
-	stack runlog.StackRef
+	stack addrs.StackRef
 }
 
-func newValueScope(s *assembly.Stack, given map[string]string, stack runlog.StackRef) *valueScope {
+func newValueScope(s *assembly.Stack, given map[string]string, stack addrs.StackRef) *valueScope {
 	t, err := template.Parse(s.Template)
 	if err != nil {
 		return &valueScope{}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // This file has the steps in which a random walk gets into trouble that another deploy would repeat, and follows the advice.
@@ -54,7 +54,7 @@ func (w *walk) getIntoTrouble() {
 			return stores
 		},
 		Twins: func() map[string]string {
-			states, err := advice.States(w.Context(), plane, func(stack runlog.StackRef) bool { return stack.Account != account })
+			states, err := advice.States(w.Context(), plane, func(stack addrs.StackRef) bool { return stack.Account != account })
 			w.must(err)
 			return states
 		},

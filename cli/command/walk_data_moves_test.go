@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // regressionMovesWalks is regressionDataWalks for TestRandomWalksLoseNoDataWithMoves.
@@ -82,7 +82,7 @@ func (m *movesWalk) app(commit *shopVariant) []moves.Stack {
 	m.must(err)
 	asm, err := assembly.Read(dir)
 	m.must(err)
-	return appmoves.Stacks(asm, asm.Stacks, func(s *assembly.Stack) runlog.StackRef { return runlog.StackRef{Name: s.Name} })
+	return appmoves.Stacks(asm, asm.Stacks, func(s *assembly.Stack) addrs.StackRef { return addrs.StackRef{Name: s.Name} })
 }
 
 // commit edits the app, and adds the moves of its resources to the file as `slipway refactor --write` does. Most edits are renames.

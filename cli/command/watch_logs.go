@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // watchedLogs shows the logs of the deployed stacks while the watch command waits for a file change. A nil watchedLogs shows nothing.
@@ -24,14 +24,14 @@ type watchedLogs struct {
 	// readers is nil until the first deploy, and in the sandbox.
 	readers logReaders
 	// refused has the stacks whose state a control plane does not show to this caller. Each request for it would be another failed run.
-	refused map[runlog.StackRef]bool
+	refused map[addrs.StackRef]bool
 	// sources has the resources of each stack, as they were last read.
-	sources map[runlog.StackRef][]functionlogs.Source
+	sources map[addrs.StackRef][]functionlogs.Source
 }
 
 func newWatchedLogs(inv *invocation) *watchedLogs {
 	streams := inv.streams
-	return &watchedLogs{inv: inv, refused: map[runlog.StackRef]bool{}, sources: map[runlog.StackRef][]functionlogs.Source{}, tail: functionlogs.Tail{
+	return &watchedLogs{inv: inv, refused: map[addrs.StackRef]bool{}, sources: map[addrs.StackRef][]functionlogs.Source{}, tail: functionlogs.Tail{
 		Clock: inv.clock,
 		Show: func(l functionlogs.Line) error {
 			streams.LogEvent(l.Label, l.Time, l.Message)

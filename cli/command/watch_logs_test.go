@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // loggingPlane is a plane in which every log group has one event.
@@ -30,7 +30,7 @@ type loggingPlane struct {
 
 func (p loggingPlane) Capabilities() plane.Capabilities {
 	can := p.Plane.Capabilities()
-	can.FunctionLogs = func(runlog.StackRef) functionlogs.Reader {
+	can.FunctionLogs = func(addrs.StackRef) functionlogs.Reader {
 		*p.readers++
 		return func(_ context.Context, group string, since time.Time) ([]functionlogs.Event, bool, error) {
 			return []functionlogs.Event{{ID: "1", Time: since, Message: "hello from " + group + "\n"}}, false, nil
@@ -124,7 +124,7 @@ func TestAnIdleWatchOutlastsItsLogin(t *testing.T) {
 		return nil, false, err
 	}
 	logs := newWatchedLogs(inv)
-	logs.tail.Set([]functionlogs.Group{{Name: "orders"}}, func(runlog.StackRef) functionlogs.Reader { return read }, time.Time{})
+	logs.tail.Set([]functionlogs.Group{{Name: "orders"}}, func(addrs.StackRef) functionlogs.Reader { return read }, time.Time{})
 	stop := logs.show(t.Context())
 	<-polled
 	stop()

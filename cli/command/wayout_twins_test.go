@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // This file follows advice in apps that have several stacks of one name.
@@ -47,7 +47,7 @@ func TestTheAdviceSparesTwins(t *testing.T) {
 
 func (w groupWorld) hasTwins() bool { return strings.HasPrefix(w.Name(), "TestTheAdviceSparesTwins/") }
 
-func (w groupWorld) isTwin(stack runlog.StackRef) bool {
+func (w groupWorld) isTwin(stack addrs.StackRef) bool {
 	return w.hasTwins() && (stack.Region == twinRegion || stack.Account == twinAccount)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -170,14 +171,14 @@ type history struct {
 
 // byStack groups the cached runs by stack. If the argument named only is not nil, byStack puts all runs under that one stack, which may be
 // a nested stack.
-func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
+func (a *activity) byStack(only *addrs.StackRef) map[addrs.StackRef]*history {
 	type visit struct {
 		root  string
-		stack runlog.StackRef
+		stack addrs.StackRef
 	}
-	all := map[runlog.StackRef]*history{}
+	all := map[addrs.StackRef]*history{}
 	reached := map[visit]bool{}
-	of := func(ref runlog.StackRef) *history {
+	of := func(ref addrs.StackRef) *history {
 		if all[ref] == nil {
 			all[ref] = &history{}
 		}
@@ -215,7 +216,7 @@ func (a *activity) byStack(only *runlog.StackRef) map[runlog.StackRef]*history {
 }
 
 // requested returns the stacks that a deployment was asked to deploy, as listed in its summary h. Release 0.2.0 did not record that list.
-func requested(h runlog.Header) (list []runlog.StackRef) {
+func requested(h runlog.Header) (list []addrs.StackRef) {
 	if h.Audit != nil {
 		for _, s := range h.Audit.Stacks {
 			list = append(list, s.StackRef)

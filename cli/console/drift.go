@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -146,7 +147,7 @@ func (a *activity) readFindings(ctx context.Context, runs []runlog.Header) error
 
 // driftOf returns the result of a stack's last drift check. It returns nil if no check is known, or if the check's events have not been
 // read yet.
-func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
+func (a *activity) driftOf(ref addrs.StackRef, s *history) *drift {
 	checks := s.lastCheck()
 	failed := first(s.unreached, func(h runlog.Header) bool { return isAttemptedCheck(h) && problemFor(h, ref) != "" })
 	if failed != nil && (len(checks) == 0 || newestFirst(*failed, checks[0]) < 0) {
@@ -177,7 +178,7 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 }
 
 // problemFor returns why the run h did not succeed for the given stack, or "" if the run's summary gives no reason.
-func problemFor(h runlog.Header, ref runlog.StackRef) string {
+func problemFor(h runlog.Header, ref addrs.StackRef) string {
 	if h.Result == runlog.ResultSucceeded || h.Cancelled() {
 		return ""
 	}

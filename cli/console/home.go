@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -50,12 +51,12 @@ type home struct {
 	limited bool
 	// named has an entry for each stack that appears in recent runs. The value is true once the console has asked the backend whether the
 	// caller may see that stack (in a stackview.List query).
-	named map[runlog.StackRef]bool
+	named map[addrs.StackRef]bool
 	// searched is true once older runs have been searched for drift checks. checked is true once the stacks' state files have been checked
 	// for damage.
 	searched, checked bool
 	// checks caches the result of checking each stack's state. A result is valid until the state's ETag changes.
-	checks map[runlog.StackRef]stackview.Entry
+	checks map[addrs.StackRef]stackview.Entry
 }
 
 // overview is the response for the list of stacks.
@@ -82,8 +83,8 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 		h.activity = newActivity(s.history)
 		h.query = cachedQuery{}
 		h.searched = false
-		h.named = map[runlog.StackRef]bool{}
-		h.checks = map[runlog.StackRef]stackview.Entry{}
+		h.named = map[addrs.StackRef]bool{}
+		h.checks = map[addrs.StackRef]stackview.Entry{}
 	}
 	var out overview
 	runsErr := cmp.Or(h.poll(ctx), h.examine(ctx, s.can.Dead, s.now()))
@@ -170,7 +171,7 @@ func (h *home) poll(ctx context.Context) error {
 
 // list refreshes the cached list of the stacks in the state bucket, if a refresh is due.
 func (s *Server) list(ctx context.Context, h *home, forced bool) {
-	listed := collections.Set(collections.Map(h.listing.Stacks, func(e stackview.Entry) runlog.StackRef { return e.StackRef }))
+	listed := collections.Set(collections.Map(h.listing.Stacks, func(e stackview.Entry) addrs.StackRef { return e.StackRef }))
 	unknown := false
 	for ref, asked := range h.named {
 		unknown = unknown || !asked && !listed[ref]
@@ -230,7 +231,7 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 
 // checkStates looks for damaged state files. It skips a file that still has the ETag that a run recorded when it saved the file, because
 // that file is known to be intact. Of the remaining files, it checks only the newest ones, up to stackview.MaxReads.
-func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.StackRef]*history) error {
+func (s *Server) checkStates(ctx context.Context, h *home, histories map[addrs.StackRef]*history) error {
 	if h.checked {
 		return nil
 	}
@@ -248,7 +249,7 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 	if len(unverified) == 0 {
 		return nil
 	}
-	response, err := s.view(ctx, stackview.Query{Subject: stackview.Check, Stacks: collections.Map(unverified, func(e stackview.Entry) runlog.StackRef { return e.StackRef })})
+	response, err := s.view(ctx, stackview.Query{Subject: stackview.Check, Stacks: collections.Map(unverified, func(e stackview.Entry) addrs.StackRef { return e.StackRef })})
 	if err != nil {
 		return fmt.Errorf("checking the state of the stacks: %w", err)
 	}
@@ -266,7 +267,7 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 	now := s.time()
 	histories := h.byStack(nil)
-	shown := map[runlog.StackRef]row{}
+	shown := map[addrs.StackRef]row{}
 	for _, e := range h.listing.Stacks {
 		if check := h.checks[e.StackRef]; check.ETag == e.ETag {
 			e.Problem = cmp.Or(e.Problem, check.Problem)

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -39,8 +40,8 @@ func (w *world) withControlPlane() *controlPlane {
 	return c
 }
 
-func stackNamed(name string) runlog.StackRef {
-	return runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: name}
+func stackNamed(name string) addrs.StackRef {
+	return addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: name}
 }
 
 // run adds a deployment of one stack, and returns the ID of the stack's run. If a result is given, the deployment has ended with that
@@ -95,8 +96,8 @@ func TestTheListHasOnlyWhatTheControlPlaneAdmitsAndAnIdlePageSendsNoQueries(t *t
 	before := c.now.Add(-time.Hour)
 	c.listing = stackview.Listing{
 		Stacks:   []stackview.Entry{{StackRef: stackNamed("Mine"), ETag: "saved", LastRun: w.run(runlog.CommandDeploy, "Mine", before, runlog.ResultSucceeded)}},
-		Admitted: []runlog.StackRef{stackNamed("MyFirst")},
-		Approves: []runlog.StackRef{stackNamed("Reviewed")},
+		Admitted: []addrs.StackRef{stackNamed("MyFirst")},
+		Approves: []addrs.StackRef{stackNamed("Reviewed")},
 	}
 	for stack, result := range map[string]runlog.Result{"MyFirst": runlog.ResultFailed, "Theirs": runlog.ResultFailed, "TheirNew": "", "Reviewed": ""} {
 		w.run(runlog.CommandDeploy, stack, before, result)

@@ -7,13 +7,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // row is the summary of a stack. It is shown in the list of stacks and at the top of the stack's page.
 type row struct {
-	runlog.StackRef
+	addrs.StackRef
 	Status string `json:"status"`
 	Group  string `json:"group,omitempty"`
 	// Problem says why the stack's files can't be used.

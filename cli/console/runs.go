@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -24,11 +25,11 @@ const (
 // heading is the summary of a run in the form that is sent to the web page. It is derived from the stored runlog.Header. Times are in Unix
 // milliseconds.
 type heading struct {
-	ID       string          `json:"id"`
-	Parent   string          `json:"parent,omitempty"`
-	Command  runlog.Command  `json:"command"`
-	Standing string          `json:"standing"`
-	Stack    runlog.StackRef `json:"stack"`
+	ID       string         `json:"id"`
+	Parent   string         `json:"parent,omitempty"`
+	Command  runlog.Command `json:"command"`
+	Standing string         `json:"standing"`
+	Stack    addrs.StackRef `json:"stack"`
 	// Label is the stack's name together with its account. It is set if the displayed runs span several accounts.
 	Label   string          `json:"label,omitempty"`
 	Owner   string          `json:"owner"`
@@ -182,7 +183,7 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
-	stacks := map[string][]runlog.StackRef{}
+	stacks := map[string][]addrs.StackRef{}
 	for _, h := range headers {
 		stacks[h.Parent] = append(stacks[h.Parent], h.Stack)
 		stacks[h.RunID] = append(stacks[h.RunID], requested(h)...)
@@ -207,9 +208,9 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 	return map[string]any{"runs": list, "more": more, "now": s.now()}, nil
 }
 
-func (h *heading) describeStacks(stacks []runlog.StackRef) {
-	h.Stacks = collections.SortUnique(collections.Map(stacks, func(ref runlog.StackRef) string { return ref.Name }))
-	h.Accounts = collections.SortUnique(collections.Map(stacks, func(ref runlog.StackRef) string { return ref.Account }))
+func (h *heading) describeStacks(stacks []addrs.StackRef) {
+	h.Stacks = collections.SortUnique(collections.Map(stacks, func(ref addrs.StackRef) string { return ref.Name }))
+	h.Accounts = collections.SortUnique(collections.Map(stacks, func(ref addrs.StackRef) string { return ref.Account }))
 }
 
 func (s *Server) cancelRun(ctx context.Context, r *http.Request) (any, error) {

@@ -97,7 +97,7 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	list := []stateRow{}
-	seen := map[runlog.StackRef]bool{}
+	seen := map[addrs.StackRef]bool{}
 	var names addrs.Set
 	for _, run := range runs {
 		names.Add(run.Stack)

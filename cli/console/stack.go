@@ -72,9 +72,9 @@ type driftedResource struct {
 	Properties []difference `json:"properties,omitempty"`
 }
 
-func stackOf(r *http.Request) runlog.StackRef {
+func stackOf(r *http.Request) addrs.StackRef {
 	q := r.URL.Query()
-	return runlog.StackRef{Account: q.Get("account"), Region: partition.Region(q.Get("region")), Name: q.Get("name")}
+	return addrs.StackRef{Account: q.Get("account"), Region: partition.Region(q.Get("region")), Name: q.Get("name")}
 }
 
 func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
@@ -89,7 +89,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 	}
 	runsErr := cmp.Or(w.poll(ctx, ref, min(max(number(r, "limit"), initialStackRuns), maxListed)), w.examine(ctx, s.can.Dead, s.now()))
 	if s.due(w.query, w.changes, r.URL.Query().Has("refresh")) {
-		if response, err := s.sendQuery(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}}); err == nil {
+		if response, err := s.sendQuery(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []addrs.StackRef{ref}}); err == nil {
 			w.details = response.Details
 		} else if s.can.Queries != nil {
 			w.details = nil // drop the cached details, because the caller may have lost access to the stack
@@ -123,7 +123,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 }
 
 // poll reads the stack's newest runs, and rereads the runs that had not ended at the last poll.
-func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int) error {
+func (w *watchedStack) poll(ctx context.Context, ref addrs.StackRef, depth int) error {
 	ids := collections.Map(w.open(), func(h runlog.Header) string { return h.RunID })
 	newest, err := w.list(ctx, runlog.Filter{Stack: ref, Limit: stackRunsPerPoll})
 	if err != nil {
@@ -144,7 +144,7 @@ func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int)
 
 // readEarlierDeploys reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs. It
 // also reads the findings of the last drift check.
-func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
+func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref addrs.StackRef) error {
 	details := cmp.Or(w.details, &stackview.Stack{})
 	changes := w.changes
 	var ids []string
@@ -165,7 +165,7 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ru
 		return nil
 	}
 	nested, err := readEach(details.Nested[:min(len(details.Nested), maxNested)], func(name string) ([]runlog.Header, error) {
-		return w.list(ctx, runlog.Filter{Stack: runlog.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: stackRunsPerPoll})
+		return w.list(ctx, runlog.Filter{Stack: addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: stackRunsPerPoll})
 	})
 	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !matters(h) })...)
 	w.changes = changes
@@ -183,7 +183,7 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ru
 	return nil
 }
 
-func (w *watchedStack) historyOf(ref runlog.StackRef) *history {
+func (w *watchedStack) historyOf(ref addrs.StackRef) *history {
 	return cmp.Or(w.byStack(&ref)[ref], &history{})
 }
 
@@ -201,7 +201,7 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, runs *histor
 		reported := map[string]tasks.Finding{}
 		var paths map[string]string
 		for _, stack := range report.Stacks {
-			if h.Stack == (runlog.StackRef{Account: cmp.Or(stack.Account, h.Stack.Account), Region: stack.Region, Name: stack.Stack}) {
+			if h.Stack == (addrs.StackRef{Account: cmp.Or(stack.Account, h.Stack.Account), Region: stack.Region, Name: stack.Stack}) {
 				paths = stack.ConstructPaths
 				for _, f := range stack.Resources {
 					reported[f.LogicalID] = f
@@ -231,7 +231,7 @@ func driftDifferences(f tasks.Finding) (list []difference) {
 	return list
 }
 
-func (s *Server) pageOf(w *watchedStack, ref runlog.StackRef) stackPage {
+func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 	runs := w.historyOf(ref)
 	entry := stackview.Entry{StackRef: ref, ETag: unknownETag}
 	out := stackPage{Drifted: w.drifted, Older: w.older}
@@ -277,6 +277,6 @@ func (s *Server) linksOf(stack stackview.Stack) map[string]string {
 // page requests that information only when the user opens the tab that shows it.
 func (s *Server) stackQueryHandler(subject stackview.Subject) jsonHandler {
 	return func(ctx context.Context, r *http.Request) (any, error) {
-		return s.view(ctx, stackview.Query{Subject: subject, Stacks: []runlog.StackRef{stackOf(r)}})
+		return s.view(ctx, stackview.Query{Subject: subject, Stacks: []addrs.StackRef{stackOf(r)}})
 	}
 }

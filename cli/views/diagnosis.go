@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -39,7 +40,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	const labels = 11
 	p := s.Out.palette()
 	if !s.Verbose {
-		stack := runlog.StackRef{Account: c.Account, Name: c.Stack}
+		stack := addrs.StackRef{Account: c.Account, Name: c.Stack}
 		c.Summary = s.Names.Message(stack, c.LogicalID, c.Origin, c.Summary)
 		c.Detail = s.Names.Message(stack, c.LogicalID, c.Origin, c.Detail)
 	}

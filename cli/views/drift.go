@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // driftValueWidth is how many columns of a value are shown without --verbose.
@@ -27,23 +26,23 @@ func (s *Streams) Drift(w io.Writer, r tasks.DriftReport) { s.DriftAmong(w, r) }
 
 // DriftAmong is like Drift, but also takes the stacks that the user selected. They are used only to decide whether the stack names in the
 // output need an account or a region. They need not have been checked for drift.
-func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
+func (s *Streams) DriftAmong(w io.Writer, r tasks.DriftReport, asked ...addrs.StackRef) {
 	s.drift(w, r, asked, s.Verbose)
 }
 
 // DriftToAccept is like DriftAmong, but also prints the live values that --accept stores as the expected values for later checks.
-func (s *Streams) DriftToAccept(w io.Writer, r tasks.DriftReport, asked ...runlog.StackRef) {
+func (s *Streams) DriftToAccept(w io.Writer, r tasks.DriftReport, asked ...addrs.StackRef) {
 	s.drift(w, r, asked, true)
 }
 
-func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []runlog.StackRef, recordable bool) {
+func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []addrs.StackRef, recordable bool) {
 	limit := driftValueWidth
 	if s.Verbose {
 		limit = 0
 	}
-	var refs []runlog.StackRef
+	var refs []addrs.StackRef
 	for _, stack := range r.Stacks {
-		refs = append(refs, runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack})
+		refs = append(refs, addrs.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack})
 	}
 	among := addrs.Of(slices.Concat(refs, asked)...)
 	for i, stack := range r.Stacks {

@@ -3,7 +3,6 @@ package views
 import (
 	"cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -23,7 +22,7 @@ func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	v.p.constructs = &s.Names
 	v.p.oneStack = stack != ""
 	for _, e := range list {
-		s.Names.Add(addrs.OfEvent(e), e.LogicalID, e.Origin)
+		s.Names.Add(runlog.StackOf(e), e.LogicalID, e.Origin)
 	}
 	for _, e := range list {
 		if ln, ok := v.p.pastLine(e); ok {

@@ -38,7 +38,7 @@ type progress struct {
 }
 
 type runProgress struct {
-	stack        runlog.StackRef
+	stack        addrs.StackRef
 	total, ended int
 	deployment   bool
 	rollingBack  bool
@@ -103,7 +103,7 @@ func newProgress(expect Expectation) *progress {
 func (p *progress) run(e runlog.Event) *runProgress {
 	r := p.runs[e.RunID]
 	if r == nil {
-		r = &runProgress{stack: addrs.OfEvent(e)}
+		r = &runProgress{stack: runlog.StackOf(e)}
 		p.runs[e.RunID] = r
 	}
 	switch e.Type {
@@ -147,7 +147,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	if p.started.IsZero() {
 		p.started = e.Time
 	}
-	p.names.Add(addrs.OfEvent(e))
+	p.names.Add(runlog.StackOf(e))
 	r := p.run(e)
 	r.total += revertsIn(e)
 	if p.completeCommands != nil {
@@ -227,7 +227,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	case runlog.Warned:
 		text := warningText(e)
 		if !p.verbose {
-			text = p.constructs.Message(addrs.OfEvent(e), e.LogicalID, e.Origin, text)
+			text = p.constructs.Message(runlog.StackOf(e), e.LogicalID, e.Origin, text)
 		}
 		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(text)}, true
 	case runlog.StackFinished:
@@ -316,7 +316,7 @@ func (p *progress) name(e runlog.Event) string {
 	if stack, ok := addrs.OfOperation(e.Subject()); ok {
 		return Clean(p.names.Label(stack))
 	}
-	stack := addrs.OfEvent(e)
+	stack := runlog.StackOf(e)
 	if stack.Name == "" {
 		stack = p.run(e).stack
 	}
@@ -387,7 +387,7 @@ func (p *progress) finished(e runlog.Event) line {
 	if e.Failure != nil && e.Failure.Summary != "" {
 		l.detail = Clean(e.Failure.Summary)
 		if !p.verbose {
-			l.detail = Clean(p.constructs.Message(addrs.OfEvent(e), e.Failure.LogicalID, e.Origin, e.Failure.Summary))
+			l.detail = Clean(p.constructs.Message(runlog.StackOf(e), e.Failure.LogicalID, e.Origin, e.Failure.Summary))
 		}
 	}
 	return l
@@ -398,7 +398,7 @@ func (p *progress) finished(e runlog.Event) line {
 const neverStartedMillis = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
-	return Clean(cmp.Or(p.constructs.Stack(p.names.Label(addrs.OfEvent(e))), e.LogicalID))
+	return Clean(cmp.Or(p.constructs.Stack(p.names.Label(runlog.StackOf(e))), e.LogicalID))
 }
 
 // ErrorText writes a failed operation's error on one line: "AccessDenied: message".

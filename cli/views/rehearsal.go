@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/report/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxNamedResources is the number of resources that are listed before a long list ends with "and N more".
@@ -21,7 +20,7 @@ const maxNamedResources = 4
 func (s *Streams) Rehearsal(r rehearsal.Rehearsal) {
 	among := &addrs.Set{}
 	for _, stack := range r.Stacks {
-		among.Add(runlog.StackRef{Account: stack.Account, Name: stack.Stack})
+		among.Add(addrs.StackRef{Account: stack.Account, Name: stack.Stack})
 	}
 	for _, stack := range r.Stacks {
 		if len(stack.Steps)+len(stack.NotBegun) > 0 || stack.Outcome == rehearsal.NotCompared {
@@ -49,7 +48,7 @@ var rehearsedOutcomes = map[string]string{
 }
 
 func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
-	ref := runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack}
+	ref := addrs.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack}
 	label := func(logicalID string) string { return s.Names.Label(ref, logicalID) }
 	s.Text("%s (%s) %s", s.Names.Stack(stack.Stack), among.Environment(ref), rehearsedOutcomes[stack.Outcome])
 	var rows [][]string
@@ -87,7 +86,7 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set) {
 	var rows [][]string
 	for _, step := range list {
-		stack := runlog.StackRef{Account: step.Account, Name: step.Stack}
+		stack := addrs.StackRef{Account: step.Account, Name: step.Stack}
 		origin := s.Names.Origin(stack, step.LogicalID)
 		name := s.Names.Label(stack, step.LogicalID)
 		action := string(step.Action)
@@ -104,7 +103,7 @@ func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set)
 
 // Rehearsed compares a deploy's actual duration with the rehearsal's estimate.
 func (s *Streams) Rehearsed(c rehearsal.Comparison) {
-	furthest := s.Names.Label(runlog.StackRef{Account: c.Furthest.Account, Name: c.Furthest.Stack}, c.Furthest.LogicalID)
+	furthest := s.Names.Label(addrs.StackRef{Account: c.Furthest.Account, Name: c.Furthest.Stack}, c.Furthest.LogicalID)
 	s.Notice("The rehearsal estimated %s, and the deploy took %s (%+.0f %%) from its first operation to its last. Largest error: %s, with %s instead of %s.",
 		predicted(c.Predicted), predicted(c.Took), 100*(c.Took/c.Predicted-1), furthest, predicted(c.FurthestTook), predicted(c.Furthest.Seconds))
 }

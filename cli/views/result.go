@@ -177,7 +177,7 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
-			name = Clean(stacks.Address(addrs.Resource{Stack: addrs.OfEvent(e), LogicalID: e.LogicalID, Path: e.ConstructPath}))
+			name = Clean(stacks.Address(addrs.Resource{Stack: runlog.StackOf(e), LogicalID: e.LogicalID, Path: e.ConstructPath}))
 		}
 		s.Err.printWrapped("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
@@ -221,7 +221,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 	if len(list) > 0 && !s.Quiet {
 		_, _ = fmt.Fprintln(s.Out)
 	}
-	listed := map[runlog.StackRef]bool{}
+	listed := map[addrs.StackRef]bool{}
 	shown := 0
 	for _, o := range list {
 		h := o.Header

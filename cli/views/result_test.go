@@ -4,13 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestADeferredCleanupIsNotCountedAsAnotherStack(t *testing.T) {
 	run := func(name string, counts runlog.Counts) Outcome {
 		return Outcome{
-			Header:  runlog.Header{Stack: runlog.StackRef{Name: name}, Command: runlog.CommandDeploy, Result: runlog.ResultSucceeded, Counts: counts},
+			Header:  runlog.Header{Stack: addrs.StackRef{Name: name}, Command: runlog.CommandDeploy, Result: runlog.ResultSucceeded, Counts: counts},
 			Outputs: map[string]any{"Name": name},
 		}
 	}

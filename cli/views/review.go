@@ -28,7 +28,7 @@ type ReviewDocument struct {
 	Expires time.Time     `json:"expires"`
 	Audit   *runlog.Audit `json:"audit,omitempty"`
 	// Unreviewed are the stacks that still need an approval.
-	Unreviewed []runlog.StackRef `json:"unreviewed,omitempty"`
+	Unreviewed []addrs.StackRef `json:"unreviewed,omitempty"`
 	// Plan has the changes to approve, if the command is deploy, destroy or rollback.
 	Plan []plan.StackView `json:"plan,omitempty"`
 	// Warnings are those that the requester got with the plan, and one for each stack whose state has changed since.
@@ -105,7 +105,7 @@ func (s *Streams) ReviewOutcome(d ReviewDocument) {
 	s.Notice("Run %s waits for the approval of %s until %s.", d.RunID, stackNames(d.Unreviewed), formatTime(d.Expires))
 }
 
-func stackNames(stacks []runlog.StackRef) string {
+func stackNames(stacks []addrs.StackRef) string {
 	among := addrs.Of(stacks...)
 	return Clean(strings.Join(collections.Map(stacks, among.Label), ", "))
 }

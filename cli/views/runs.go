@@ -50,11 +50,11 @@ type RunEntry struct {
 	// Resources is set by `slipway runs list RESOURCE`. It says what the run has done to the resources that the address names.
 	Resources []runchanges.Resource `json:"resources,omitempty"`
 
-	stacks []runlog.StackRef
+	stacks []addrs.StackRef
 }
 
 // AddStack adds a stack to the run's entry.
-func (e *RunEntry) AddStack(stack runlog.StackRef) {
+func (e *RunEntry) AddStack(stack addrs.StackRef) {
 	e.Stacks, e.Accounts, e.stacks = append(e.Stacks, stack.Name), append(e.Accounts, stack.Account), append(e.stacks, stack)
 	if e.Account = stack.Account; slices.ContainsFunc(e.Accounts, func(account string) bool { return account != stack.Account }) {
 		e.Account = ""
@@ -281,7 +281,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 	among := addrs.Of(d.stacks...)
 	for _, r := range d.Runs {
 		if r.RunID != d.RunID {
-			where := among.Environment(runlog.StackRef{Account: r.Account, Region: r.Region})
+			where := among.Environment(addrs.StackRef{Account: r.Account, Region: r.Region})
 			title := p.bold("Stack " + Clean(strings.Join(collections.Map(r.Stacks, s.Names.Title), ", ")))
 			s.Out.printWrapped(fmt.Sprintf("\n%s (%s)  %s: %s", title, Clean(where), s.state(r.RunEntry), CountsLine(r.Counts)), tailIndent)
 			_, _ = fmt.Fprintf(s.Out, "  %s\n", p.dim("run "+Clean(r.RunID)))

@@ -41,7 +41,7 @@ func (s *Streams) RunTable(list []RunEntry) {
 }
 
 func runRows(list []RunEntry) (rows []runRow) {
-	var stacks []runlog.StackRef
+	var stacks []addrs.StackRef
 	for _, e := range list {
 		stacks = append(stacks, e.stacks...)
 	}
@@ -66,8 +66,8 @@ func runRows(list []RunEntry) (rows []runRow) {
 	return rows
 }
 
-func regionsOf(stacks []runlog.StackRef) []string {
-	return collections.SortUnique(collections.Map(stacks, func(s runlog.StackRef) string { return s.Region }))
+func regionsOf(stacks []addrs.StackRef) []string {
+	return collections.SortUnique(collections.Map(stacks, func(s addrs.StackRef) string { return s.Region }))
 }
 
 // changesOf says what a run has done to the resources that the list is about, or else gives its counts.

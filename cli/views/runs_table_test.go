@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -15,7 +16,7 @@ func TestTheListOfRunsFitsItsTerminal(t *testing.T) {
 			RunID: "20261129T213124236Z-9d519276", Command: command, Status: runlog.StatusClosed, Result: runlog.ResultSucceeded,
 			CreatedAt: at(0), StartedAt: at(0), FinishedAt: at(12), Counts: runlog.Counts{Updated: 1}, Audit: &audit,
 		})
-		e.AddStack(runlog.StackRef{Account: "111111111111", Region: region, Name: "shop"})
+		e.AddStack(addrs.StackRef{Account: "111111111111", Region: region, Name: "shop"})
 		return e
 	}
 	list := []RunEntry{

@@ -31,10 +31,10 @@ type TaskDocument[R any] struct {
 func Edits(w io.Writer, r tasks.EditReport) bool {
 	var among addrs.Set
 	for _, e := range r.Edits {
-		among.Add(runlog.StackRef{Account: e.Account, Name: e.Stack})
+		among.Add(addrs.StackRef{Account: e.Account, Name: e.Stack})
 	}
 	for _, e := range r.Edits {
-		stack := among.Label(runlog.StackRef{Account: e.Account, Name: e.Stack})
+		stack := among.Label(addrs.StackRef{Account: e.Account, Name: e.Stack})
 		where := diag.Diagnostic{Stack: stack, LogicalID: e.LogicalID}.Where()
 		if e.Path != "" {
 			where = strings.TrimSuffix(stack, e.Stack) + e.Path

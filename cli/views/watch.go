@@ -3,6 +3,7 @@ package views
 import (
 	"maps"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -13,7 +14,7 @@ type watchMemory struct {
 	// previous and current have the warnings of two consecutive deploys.
 	previous, current map[string]bool
 	// outputs has the latest outputs of each stack, as JSON.
-	outputs map[runlog.StackRef]map[string]string
+	outputs map[addrs.StackRef]map[string]string
 }
 
 // BeginWatchedDeploy is called before each deploy of a watch. The first deploy prints as usual. A later one is Quiet, except that it prints
@@ -27,7 +28,7 @@ func (s *Streams) BeginWatchedDeploy() {
 		s.watch.previous = s.watch.current
 		s.watch.current = map[string]bool{}
 	case !s.Quiet && !s.Verbose:
-		s.watch = &watchMemory{current: map[string]bool{}, outputs: map[runlog.StackRef]map[string]string{}}
+		s.watch = &watchMemory{current: map[string]bool{}, outputs: map[addrs.StackRef]map[string]string{}}
 	}
 }
 

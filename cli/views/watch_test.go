@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -11,7 +12,7 @@ func TestAWatchPrintsOnlyWhatHasChanged(t *testing.T) {
 	s, out, _ := buffers()
 	s.Err = s.Out
 	outcome := func(stack string, counts runlog.Counts, version string) Outcome {
-		h := runlog.Header{Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: stack, Region: "eu-west-1"}, Result: runlog.ResultSucceeded, Counts: counts}
+		h := runlog.Header{Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: stack, Region: "eu-west-1"}, Result: runlog.ResultSucceeded, Counts: counts}
 		return Outcome{Header: h, Outputs: map[string]any{"Url": "https://" + stack, "Version": version}}
 	}
 	deploy := func(version string, warnings ...string) {

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -22,7 +23,7 @@ type accessLog struct {
 	requests map[string]runRequest
 	// submitted holds the stacks that a user selected for each deploy command, keyed by deploymentOf(runID). The requests field is not
 	// enough, because the control plane reads these stacks' state while it checks the command, before it stores the request.
-	submitted map[string][]runlog.StackRef
+	submitted map[string][]addrs.StackRef
 	// creators maps the S3 key of each existing object to the AWS account whose stack created the object. It covers only the keys that do
 	// not already name an account in their prefix.
 	creators map[string]string
@@ -39,7 +40,7 @@ type accessLog struct {
 	partners map[string]string
 	// lastLegacyWrite says, for each stack that Slipway 0.2.0 deployed, when its state was last written under that release's S3 keys, which
 	// have no account prefix. Process IDs only increase, so the ID of the newest simulated process serves as the time.
-	lastLegacyWrite map[runlog.StackRef]int
+	lastLegacyWrite map[addrs.StackRef]int
 	// accountFirstRecorded records when each sidecar (the metadata file next to a stack's state) first contained an account ID. It covers
 	// only keys that have no account prefix. The time is given as the ID of the newest process, because process IDs only increase.
 	accountFirstRecorded map[string]int
@@ -50,16 +51,16 @@ type accessLog struct {
 
 func newAccessLog() *accessLog {
 	return &accessLog{
-		submitted: map[string][]runlog.StackRef{},
+		submitted: map[string][]addrs.StackRef{},
 		requests:  map[string]runRequest{}, creators: map[string]string{}, requesters: map[string]*process{}, partners: map[string]string{},
-		deadRuns: map[*process][]string{}, searching: map[*process]bool{}, lastLegacyWrite: map[runlog.StackRef]int{}, accountFirstRecorded: map[string]int{},
+		deadRuns: map[*process][]string{}, searching: map[*process]bool{}, lastLegacyWrite: map[addrs.StackRef]int{}, accountFirstRecorded: map[string]int{},
 	}
 }
 
 // runRequest is the part of a run's request that says what the run does to which stacks.
 type runRequest struct {
 	RunID, Root string
-	Stacks      []runlog.StackRef
+	Stacks      []addrs.StackRef
 	Command     runlog.Command
 	Options     request.Options
 }
@@ -79,7 +80,7 @@ func (a *accessLog) noteRequest(c intercept.Call) {
 	a.requests[req.RunID] = req
 }
 
-func (a *accessLog) noteSubmission(runID string, stacks []runlog.StackRef) {
+func (a *accessLog) noteSubmission(runID string, stacks []addrs.StackRef) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.submitted[deploymentOf(runID)] = stacks
@@ -167,7 +168,7 @@ type permissions struct {
 	//
 	// A process that coordinates a deploy of several stacks may read all of them, in order to plan them. It may write only those that it
 	// deploys itself, without starting a separate Step Functions execution.
-	writes, reads []runlog.StackRef
+	writes, reads []addrs.StackRef
 	searching     bool
 }
 
@@ -193,5 +194,5 @@ func (a *accessLog) permissionsOf(p *process) permissions {
 }
 
 func (r permissions) inAccount(account string) bool {
-	return slices.ContainsFunc(r.reads, func(ref runlog.StackRef) bool { return ref.Account == account })
+	return slices.ContainsFunc(r.reads, func(ref addrs.StackRef) bool { return ref.Account == account })
 }

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // environment is an account and a region. Each environment has its own fake cloud and its own copy of the app.
 type environment struct{ account, region string }
 
-func environmentOf(ref runlog.StackRef) environment { return environment{ref.Account, ref.Region} }
+func environmentOf(ref addrs.StackRef) environment { return environment{ref.Account, ref.Region} }
 
 var (
 	// home is the account and region that contain the state bucket and the control plane (the service that runs the deploys).
@@ -35,8 +35,8 @@ func (e environment) qualify(name string) string {
 }
 
 // ref returns the stack's account, region and name.
-func (s *stack) ref() runlog.StackRef {
-	return runlog.StackRef{Account: s.env.account, Region: s.env.region, Name: s.name}
+func (s *stack) ref() addrs.StackRef {
+	return addrs.StackRef{Account: s.env.account, Region: s.env.region, Name: s.name}
 }
 
 // id returns a name for the stack that is unique across the simulated accounts and regions. Stacks in different ones may share s.name.

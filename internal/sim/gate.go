@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // process is a simulated caller: a function invocation, a command line, Step Functions or another tool.
@@ -39,7 +39,7 @@ type process struct {
 	zombie, aborted bool
 	// reads and writes list the stacks that the process may access outside of a run. They are set for a CLI command, a rollout or another
 	// tool.
-	reads, writes []runlog.StackRef
+	reads, writes []addrs.StackRef
 	// writesBehind is true for the background writer of a --direct process. It writes on behalf of all other callers in that process.
 	writesBehind bool
 	// unreachable is the key of an object for which every call fails until unreachableUntil.

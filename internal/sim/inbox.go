@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -47,7 +48,7 @@ type inbox struct {
 
 type inboxUpload struct {
 	id     string
-	stacks []runlog.StackRef
+	stacks []addrs.StackRef
 	// changed is true once the deploy that this upload started has created, updated or deleted a resource.
 	changed bool
 	// overwrittenBy is the run ID of an older upload that overwrote this upload's work, or "". An older upload overwrites the work if it
@@ -61,7 +62,7 @@ func (b *inbox) upload(id string) *inboxUpload {
 
 // newer returns the later uploads that have a stack in common with the given upload.
 func (b *inbox) newer(id string) []*inboxUpload {
-	shared := func(s runlog.StackRef) bool { return slices.Contains(b.upload(id).stacks, s) }
+	shared := func(s addrs.StackRef) bool { return slices.Contains(b.upload(id).stacks, s) }
 	return slices.DeleteFunc(slices.Clone(b.uploads), func(u *inboxUpload) bool { return u.id <= id || !slices.ContainsFunc(u.stacks, shared) })
 }
 
@@ -178,7 +179,7 @@ func (w *world) checkInbox(when string) {
 func (w *world) checkSuccessor(when string, u *inboxUpload, successor string) {
 	w.s.met[supersededUpload] = true
 	covers := func(newer *inboxUpload) bool {
-		lacks := func(s runlog.StackRef) bool { return !slices.Contains(newer.stacks, s) }
+		lacks := func(s addrs.StackRef) bool { return !slices.Contains(newer.stacks, s) }
 		return newer.id == deploymentOf(successor) && !slices.ContainsFunc(u.stacks, lacks)
 	}
 	if u.changed || !slices.ContainsFunc(w.inbox.newer(u.id), covers) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -308,7 +309,7 @@ func (w *world) lastTenancy(f stackFile) int {
 
 // recovers reports whether a process is recovering a run of the stack. That is the case if the process has detected that the run is dead,
 // and the run is not closed yet.
-func (w *world) recovers(p *process, ref runlog.StackRef) bool {
+func (w *world) recovers(p *process, ref addrs.StackRef) bool {
 	w.access.mu.Lock()
 	var ids []string
 	for _, id := range w.access.deadRuns[p] {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file determines which stack owns an object key. It uses only the key itself and the account that created the file. It does not use
@@ -54,8 +54,8 @@ func parseKey(key string) (stackFile, bool) {
 
 // in returns the account, region and name of the stack that f belongs to, assuming that the stack is in the given account. For a nested
 // stack, the name is that of the top-level stack.
-func (f stackFile) in(account string) runlog.StackRef {
-	return runlog.StackRef{Account: account, Region: f.region, Name: state.OutermostStack(f.stack)}
+func (f stackFile) in(account string) addrs.StackRef {
+	return addrs.StackRef{Account: account, Region: f.region, Name: state.OutermostStack(f.stack)}
 }
 
 // isLocking reports whether the file is a lock, or an entry in the queue of runs that wait for a lock.
@@ -68,7 +68,7 @@ func (f stackFile) isHistory() bool {
 
 // isLegacy reports whether release 0.2.0 deploys the stack in this simulation. If so, the stack's state may be stored without an account
 // prefix.
-func (w *world) isLegacy(ref runlog.StackRef) bool { return w.legacy && environmentOf(ref) == second }
+func (w *world) isLegacy(ref addrs.StackRef) bool { return w.legacy && environmentOf(ref) == second }
 
 // creator returns the account that created a file whose key has no account prefix, or "" if there is no such file.
 func (w *world) creator(key string) string {
@@ -105,7 +105,7 @@ func (w *world) tenant(name, region string) string {
 }
 
 // storeAt returns the state store for the given location in the bucket.
-func (w *world) storeAt(at runlog.StateAddress) *state.Store {
+func (w *world) storeAt(at addrs.StateAddress) *state.Store {
 	if at.AccountPrefix {
 		return w.states.OfAccount(at.Account)
 	}

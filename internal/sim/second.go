@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -83,7 +84,7 @@ func (w *world) simulateOtherTool(s *stack) {
 	}
 	p := w.process("cdkd on " + s.id())
 	p.noFaults = true
-	p.writes = []runlog.StackRef{s.ref()}
+	p.writes = []addrs.StackRef{s.ref()}
 	prefix := w.storeOf(s).OwnPrefix()
 	w.otherToolStacks[s.id()] = true
 	go func() {

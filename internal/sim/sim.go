@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -315,7 +316,7 @@ func (w *world) addPastRuns(rng *rand.Rand) {
 			// same S3 keys.
 			continue
 		}
-		store := w.storeAt(runlog.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
+		store := w.storeAt(addrs.StateAddress{StackRef: s.ref(), AccountPrefix: s.env.account != account && !w.isLegacy(s.ref())})
 		for i := range state.KeptDeployments {
 			id := fmt.Sprintf("20260101T0000%02d000Z-00000000", i)
 			run := state.DeploymentRun{RunID: id, Command: "deploy", StartedAt: "2026-01-01T00:00:00.000Z", Result: "SUCCEEDED"}

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // fakeCloudFormation extends the tokenService fake with CloudFormation. It finds a change set only after the change set has been created. If the
@@ -68,7 +68,7 @@ func macrosWorld() (run.Macros, *fakeCloudFormation) {
 func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) {
 	m, f := macrosWorld()
 	ctx := acting.With(t.Context(), acting.Acting{
-		RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}, Role: acting.Of(actingFor(t.Context(), "run-1", "Web")).Role,
+		RunID: "run-1", Stack: addrs.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}, Role: acting.Of(actingFor(t.Context(), "run-1", "Web")).Role,
 	})
 	h := macro.NewHandle("id", 1, time.Unix(1e9, 0))
 	req := macro.Request{Stack: "Web", Key: "slipway/templates/x.json", Body: []byte(`{"Transform": "M", "Description": "` + strings.Repeat("x", macro.MaxInline) + `"}`)}
@@ -102,7 +102,7 @@ func TestADeniedMacroSuggestsARoleIfTheStackHasNone(t *testing.T) {
 	f.denies = true
 	req := macro.Request{Stack: "Web", Body: []byte(`{"Transform": "M"}`)}
 	h := macro.NewHandle("id", 1, time.Unix(1e9, 0))
-	own := acting.With(t.Context(), acting.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}})
+	own := acting.With(t.Context(), acting.Acting{RunID: "run-1", Stack: addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}})
 	_, err := m.Poll(own, req, h)
 	if ds := diag.From(err); len(ds) != 1 || ds[0].Next != ownRoleMacros || f.calls[0].Get("signer") != "AKID" {
 		t.Errorf("got error %v, want the advice %q after a request signed by AKID", err, ownRoleMacros)

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func TestARoleThatAnOptInRegionDeniesIsAssumedInTheStacksRegion(t *testing.T) {
@@ -33,7 +33,7 @@ func TestARoleThatAnOptInRegionDeniesIsAssumedInTheStacksRegion(t *testing.T) {
 			fmt.Fprint(w, "<AssumeRoleResponse><AssumeRoleResult/></AssumeRoleResponse>")
 		}))
 		client := sts.NewFromConfig(aws.Config{Region: c.own, BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")})
-		ctx := acting.With(t.Context(), acting.Acting{Stack: runlog.StackRef{Region: c.stack}})
+		ctx := acting.With(t.Context(), acting.Acting{Stack: addrs.StackRef{Region: c.stack}})
 		_, err := roleAssumer{client}.AssumeRole(ctx, &sts.AssumeRoleInput{RoleArn: new("arn:aws:iam::444455556666:role/deploy"), RoleSessionName: new("run")})
 		server.Close()
 		if (err == nil) != c.assumed {

@@ -16,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // MissingPermissions checks the required permissions against the policies and the permissions boundary of the role that deploys the stack
@@ -42,7 +42,7 @@ func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.D
 
 // deployingRole fetches the IAM role that deploys a stack from the IAM API. It calls IAM with that role's own credentials. With --direct,
 // if that call fails and the stack is in the user's account, it tries again with the user's credentials.
-func (f facts) deployingRole(ctx context.Context, at runlog.StackRef) (name string, role attached.Role, _ error) {
+func (f facts) deployingRole(ctx context.Context, at addrs.StackRef) (name string, role attached.Role, _ error) {
 	cfg := f.aws.Config(at.Account, at.Region)
 	if name = physical.Last(acting.Of(ctx).Role.ARN); name == "" {
 		identity, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const producerAccount = "111111111111"
@@ -68,7 +68,7 @@ func TestTheCredentialsThatReadAnOutputOfAnotherAccount(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := referenceRoles(t, c.direct)
 			ctx := acting.With(t.Context(), acting.Acting{
-				RunID: "run", Stack: runlog.StackRef{Account: c.account, Region: c.region, Name: "Web"},
+				RunID: "run", Stack: addrs.StackRef{Account: c.account, Region: c.region, Name: "Web"},
 				Role: acting.Role{ARN: "arn:aws:iam::" + c.account + ":role/execution", SourceIdentity: "ann"},
 			})
 			role := "arn:aws:iam::" + producerAccount + ":role/" + c.role

@@ -20,8 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // tokenService fakes STS, Cloud Control and S3. It can deny the first AssumeRole calls, as AWS does for a newly created role. It gives each
@@ -82,7 +82,7 @@ func rolesWorld(denials int) (*Accounts, *tokenService) {
 
 func actingFor(ctx context.Context, runID, stack string) context.Context {
 	return acting.With(ctx, acting.Acting{
-		RunID: runID, Stack: runlog.StackRef{Account: otherAccount, Region: "eu-west-1", Name: stack},
+		RunID: runID, Stack: addrs.StackRef{Account: otherAccount, Region: "eu-west-1", Name: stack},
 		Role: acting.Role{ARN: "arn:aws:iam::" + otherAccount + ":role/deployers/slipway-execution-web", ExternalID: "acme-7"},
 	})
 }
@@ -258,7 +258,7 @@ func TestAnAssetGoesToAnotherAccountUnderTheRoleThatItNames(t *testing.T) {
 		{ID: "own", Bucket: "mine", Key: "code", AssumeRoleARN: "arn:${AWS::Partition}:iam::${AWS::AccountId}:role/publish"},
 		{ID: "other", Bucket: "theirs", Key: "code", AssumeRoleARN: "arn:aws:iam::" + otherAccount + ":role/publish"},
 	}}
-	ctx := acting.With(t.Context(), acting.Acting{RunID: "run", Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}})
+	ctx := acting.With(t.Context(), acting.Acting{RunID: "run", Stack: addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}})
 	publish := func(direct bool) (*tokenService, error) {
 		accounts, s := rolesWorld(0)
 		accounts.Direct = direct

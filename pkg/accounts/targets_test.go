@@ -18,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const storageAccount, storageRegion = "111122223333", "eu-west-1"
@@ -44,7 +44,7 @@ func respondingStorage(t *testing.T, status int, code string, clk clock.Clock) (
 func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 	targets := assetstore.CDKNames("", storageAccount, storageRegion).Targets(storageAccount, storageRegion)
 	bucket, repository := targets[0], targets[1]
-	ctx := acting.With(t.Context(), acting.Acting{Stack: runlog.StackRef{Account: storageAccount, Region: storageRegion, Name: "Web"}})
+	ctx := acting.With(t.Context(), acting.Acting{Stack: addrs.StackRef{Account: storageAccount, Region: storageRegion, Name: "Web"}})
 	for _, c := range []struct {
 		target       asset.Target
 		status       int

@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // vendorBucket extends the fake STS (tokenService) with an S3 bucket. The bucket is in us-east-2 and has the object t.json.
@@ -56,7 +56,7 @@ func TestATemplateIsReadFromS3UnderTheStacksRole(t *testing.T) {
 		a, s := rolesWorld(0)
 		bucket := &vendorBucket{tokenService: s}
 		a.Base.HTTPClient = &http.Client{Transport: bucket}
-		who := acting.Acting{RunID: "run-1", Stack: runlog.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}}
+		who := acting.Acting{RunID: "run-1", Stack: addrs.StackRef{Account: otherAccount, Region: "eu-central-1", Name: "Web"}}
 		if !c.withoutRole {
 			who.Role = acting.Of(actingFor(t.Context(), "run-1", "Web")).Role
 		}

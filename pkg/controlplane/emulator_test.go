@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	cc "github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -121,7 +122,7 @@ func (tr *planeFixture) run(t *testing.T, command runlog.Command, template strin
 	e := tr.plane.Engine
 	now := time.Now().UTC()
 	stack := request.Stack{
-		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: fixtureRegion, Name: "App"}, DisplayName: "App",
+		StackRef: addrs.StackRef{Account: sandbox.DefaultAccount, Region: fixtureRegion, Name: "App"}, DisplayName: "App",
 	}
 	if template != "" {
 		stack.TemplateKey = layout.Template.Key(fmt.Sprint(now.UnixNano()))

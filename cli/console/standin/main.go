@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -101,7 +102,7 @@ func newTeam(p plane.Plane, prefix string) *team {
 	states := p.States()
 	return &team{reader: stackview.Reader{
 		States: states, Log: p.Log(), DirectLog: &objects.Store{Objects: states.Objects}, Objects: states.Objects, Plans: p.PlanViews,
-		Access: func(stack runlog.StackRef) stackview.Rights {
+		Access: func(stack addrs.StackRef) stackview.Rights {
 			return stackview.Rights{Names: strings.HasPrefix(stack.Name, prefix)}
 		},
 	}}

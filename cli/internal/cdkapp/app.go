@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Plane executes a command's runs in one of the modes: --local, --direct or a control plane.
@@ -68,7 +68,7 @@ func (app *App) warn(asm *assembly.Assembly, err error) (*assembly.Assembly, err
 		return asm, err
 	}
 	for _, s := range asm.Stacks {
-		app.Streams.Names.AddTree(runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}, s.Constructs)
+		app.Streams.Names.AddTree(addrs.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}, s.Constructs)
 	}
 	app.Streams.Diagnostics(asm.Warnings)
 	return asm, nil

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"os"
 
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 	twinAccount = "222222222222"
 )
 
-func isTwin(stack runlog.StackRef) bool {
+func isTwin(stack addrs.StackRef) bool {
 	return stack.Region == twinRegion || stack.Account == twinAccount
 }
 

@@ -16,11 +16,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Logs returns the reader of the log groups in a stack's account and region.
-type Logs = func(runlog.StackRef) functionlogs.Reader
+type Logs = func(addrs.StackRef) functionlogs.Reader
 
 // Fetch retrieves the details of a failure, such as a Lambda function's log. lead says where to look for them. cfg must be for the account
 // and region in lead. If pause is nil, Fetch does not wait for a late log.

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // canned maps request substrings to response bodies. A request that contains none of the substrings is denied.
@@ -73,7 +73,7 @@ func TestFetch(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := configWith(test.responses)
-			logs := func(runlog.StackRef) functionlogs.Reader {
+			logs := func(addrs.StackRef) functionlogs.Reader {
 				return awslogs.Reader(cfg, acting.Acting{}, clock.Real{})
 			}
 			if got := fmt.Sprint(Fetch(t.Context(), cfg, logs, test.lead, nil)); got != test.want {

@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file converts resource addresses, such as construct paths, to the logical IDs that the deploy engine expects. An address that
@@ -26,8 +25,8 @@ import (
 // DeclaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
 func (sel *Selector) DeclaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
 	for _, s := range stacks {
-		var walk func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string)
-		walk = func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string) {
+		var walk func(ref addrs.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string)
+		walk = func(ref addrs.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string) {
 			var t struct {
 				Resources map[string]struct{ Metadata map[string]any }
 			}
@@ -50,7 +49,7 @@ func (sel *Selector) DeclaredResources(asm *assembly.Assembly, stacks []*assembl
 	return list
 }
 
-func nestedRef(parent runlog.StackRef, logicalID string) runlog.StackRef {
+func nestedRef(parent addrs.StackRef, logicalID string) addrs.StackRef {
 	parent.Name = state.NestedStackName(parent.Name, logicalID)
 	return parent
 }
@@ -81,8 +80,8 @@ func (book *Addresses) ReadResources(ctx context.Context, stacks []*assembly.Sta
 		d.List = described
 		return d
 	}
-	var read func(ref runlog.StackRef, stackPath string)
-	read = func(ref runlog.StackRef, stackPath string) {
+	var read func(ref addrs.StackRef, stackPath string)
+	read = func(ref addrs.StackRef, stackPath string) {
 		within := Scope{Account: ref.Account, Region: ref.Region, StateAccount: book.Scope.StateAccount}
 		body, err := book.Pull(ctx, within, ref.Name)
 		if err != nil {
@@ -124,7 +123,7 @@ func (book *Addresses) describeResources(ctx context.Context, stacks []*assembly
 		return nil
 	}
 	ref := TargetOf(stacks[0], book.Home)
-	response, err := queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}})
+	response, err := queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []addrs.StackRef{ref}})
 	if err != nil || response.Details == nil {
 		return nil
 	}

@@ -22,8 +22,8 @@ type Addresses struct {
 	Purpose Purpose
 
 	// listed caches the stacks that the caller may see, and announced has those whose place was printed.
-	listed    *[]runlog.StackRef
-	announced []runlog.StackRef
+	listed    *[]addrs.StackRef
+	announced []addrs.StackRef
 	// unresponsive is the error of that list if the control plane has not responded.
 	unresponsive error
 	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
@@ -33,7 +33,7 @@ type Addresses struct {
 // IsKnownStack reports whether a stack with the given name has runs, state or a lock. It also returns true if a read fails, so that the
 // command continues and reports the error itself.
 func IsKnownStack(ctx context.Context, plane Plane, name string) bool {
-	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: 1})
+	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Name: name}, Limit: 1})
 	if err != nil || len(runs) > 0 || name == "" {
 		return true
 	}

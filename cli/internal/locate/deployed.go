@@ -8,13 +8,14 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // DeployedWithNames returns the deployed stacks, in any account and region, that share a name with one of the given stacks. With a control
 // plane, the CLI can't list state and searches the run log instead. The run log has only recent runs.
-func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.Stack) (found []runlog.StackRef, err error) {
+func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.Stack) (found []addrs.StackRef, err error) {
 	var names []string
 	for _, s := range stacks {
 		names = append(names, s.Name)
@@ -22,10 +23,10 @@ func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.S
 	if sel.Plane.Capabilities().Reports == nil {
 		states := StatesOf(sel.Plane)
 		all, err := Scope{StateAccount: sel.Scope.StateAccount}.Deployed(ctx, states, "")
-		return slices.DeleteFunc(Identities(all), func(ref runlog.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
+		return slices.DeleteFunc(Identities(all), func(ref addrs.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
 	}
 	for _, name := range collections.SortUnique(names) {
-		runs, err := sel.Plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: ListedRuns})
+		runs, err := sel.Plane.Log().ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Name: name}, Limit: ListedRuns})
 		if err != nil {
 			return nil, fmt.Errorf("listing the runs of stack %s: %w", name, err)
 		}
@@ -36,18 +37,18 @@ func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.S
 
 // TargetOf returns the account and region to which a stack is deployed. An environment-agnostic stack gets the command's default account
 // and region, which are in home.
-func TargetOf(s *assembly.Stack, home Home) runlog.StackRef {
-	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: partition.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
+func TargetOf(s *assembly.Stack, home Home) addrs.StackRef {
+	return addrs.StackRef{Account: cmp.Or(s.Account, home.Account), Region: partition.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 }
 
 // IsAmong reports whether a stack is one of the deployed ones.
-func IsAmong(deployed []runlog.StackRef, ref runlog.StackRef) bool {
-	return slices.ContainsFunc(deployed, func(at runlog.StackRef) bool {
+func IsAmong(deployed []addrs.StackRef, ref addrs.StackRef) bool {
+	return slices.ContainsFunc(deployed, func(at addrs.StackRef) bool {
 		return at.Name == ref.Name && Scope{Account: ref.Account, Region: ref.Region}.Has(at)
 	})
 }
 
 // DescribePlace returns the account and region of a stack, for a message.
-func DescribePlace(ref runlog.StackRef) string {
+func DescribePlace(ref addrs.StackRef) string {
 	return "account " + ref.Account + InRegion(ref.Region)
 }

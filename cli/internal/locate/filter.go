@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Filter decides which deployed stacks a command may change, if the command line names none. Stacks of the app are chosen by ChooseStacks.
@@ -18,12 +18,12 @@ type Filter struct {
 	Scope   Scope
 	home    Home
 	// app returns the app's stacks, or nil if the selection is not limited to an app. It runs the app on its first call.
-	app func() (map[runlog.StackRef]bool, error)
+	app func() (map[addrs.StackRef]bool, error)
 }
 
 // FilterOfScope selects by --account and an explicit --region alone.
 func (sel *Selector) FilterOfScope() Filter {
-	return Filter{streams: sel.Streams, Scope: sel.Scope, home: sel.Home, app: func() (map[runlog.StackRef]bool, error) { return nil, nil }}
+	return Filter{streams: sel.Streams, Scope: sel.Scope, home: sel.Home, app: func() (map[addrs.StackRef]bool, error) { return nil, nil }}
 }
 
 // FilterOfApp also selects only what `deploy --all` would deploy, if the working directory has a cdk.json or --app is given.
@@ -31,7 +31,7 @@ func (book *Addresses) FilterOfApp(ctx context.Context) Filter {
 	if _, err := os.Stat("cdk.json"); err != nil && book.AppFlags.App == "" {
 		return book.FilterOfScope()
 	}
-	return Filter{streams: book.Streams, Scope: book.Scope, home: book.Home, app: sync.OnceValues(func() (map[runlog.StackRef]bool, error) {
+	return Filter{streams: book.Streams, Scope: book.Scope, home: book.Home, app: sync.OnceValues(func() (map[addrs.StackRef]bool, error) {
 		app, err := book.AppForAddresses(ctx, false)
 		if err != nil {
 			return nil, append(diag.From(err), diag.Diagnostic{
@@ -41,7 +41,7 @@ func (book *Addresses) FilterOfApp(ctx context.Context) Filter {
 		if book.addressed == nil {
 			return nil, nil // cdk.json names no app.
 		}
-		own := map[runlog.StackRef]bool{}
+		own := map[addrs.StackRef]bool{}
 		for _, s := range app.stacks {
 			own[TargetOf(s, book.Home)] = true
 		}
@@ -50,7 +50,7 @@ func (book *Addresses) FilterOfApp(ctx context.Context) Filter {
 }
 
 // Has reports whether a stack is selected. None is if the app fails, which choose reports.
-func (s Filter) Has(ref runlog.StackRef) bool {
+func (s Filter) Has(ref addrs.StackRef) bool {
 	if !s.Scope.Has(ref) {
 		return false
 	}

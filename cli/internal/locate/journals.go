@@ -14,11 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // journals lists the stacks that have a rollback journal. It first recovers the selected stacks.
-func (s Scope) journals(ctx context.Context, plane Plane, selected func(runlog.StackRef) bool) ([]runlog.StateAddress, error) {
+func (s Scope) journals(ctx context.Context, plane Plane, selected func(addrs.StackRef) bool) ([]addrs.StateAddress, error) {
 	if recoverDead := plane.Capabilities().Recover; recoverDead != nil {
 		// An interrupted deploy has no rollback journal until the run is recovered.
 		if err := recoverDead(ctx, selected); err != nil {
@@ -35,8 +34,8 @@ func (s Scope) OnlyJournaled(ctx context.Context, plane Plane, among Filter, rev
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, nil)
 	}
-	var candidates []runlog.StackRef // An interrupted deploy that is not selected has no journal yet, but has to be listed too.
-	journals, err := s.journals(ctx, plane, func(stack runlog.StackRef) bool {
+	var candidates []addrs.StackRef // An interrupted deploy that is not selected has no journal yet, but has to be listed too.
+	journals, err := s.journals(ctx, plane, func(stack addrs.StackRef) bool {
 		if s.Has(stack) && !among.Has(stack) {
 			candidates = append(candidates, stack)
 		}
@@ -45,7 +44,7 @@ func (s Scope) OnlyJournaled(ctx context.Context, plane Plane, among Filter, rev
 	if err != nil {
 		return nil, err
 	}
-	journals = slices.DeleteFunc(journals, func(at runlog.StateAddress) bool {
+	journals = slices.DeleteFunc(journals, func(at addrs.StateAddress) bool {
 		if state.OutermostStack(at.Name) != at.Name {
 			return true // a nested stack is rolled back with its parent
 		}
@@ -78,7 +77,7 @@ func (s Scope) Journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, names)
 	}
-	journals, err := s.journals(ctx, plane, func(stack runlog.StackRef) bool {
+	journals, err := s.journals(ctx, plane, func(stack addrs.StackRef) bool {
 		return s.Has(stack) && slices.ContainsFunc(names, func(name string) bool { return state.OutermostStack(name) == stack.Name })
 	})
 	if err != nil {
@@ -87,7 +86,7 @@ func (s Scope) Journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	states := StatesOf(plane)
 	var stacks []*assembly.Stack
 	for _, name := range names {
-		found := slices.DeleteFunc(slices.Clone(journals), func(at runlog.StateAddress) bool { return at.Name != name })
+		found := slices.DeleteFunc(slices.Clone(journals), func(at addrs.StateAddress) bool { return at.Name != name })
 		// If the stack has no rollback journal (no list of changes to revert), select it anyway if it is locked. The rollback then reports
 		// who holds the lock.
 		if len(found) == 0 {
@@ -128,7 +127,7 @@ func (s Scope) named(ctx context.Context, plane Plane, names []string) ([]*assem
 	return stacks, nil
 }
 
-func severalJournals(refs []runlog.StackRef) error {
+func severalJournals(refs []addrs.StackRef) error {
 	var list []string
 	names := addrs.Of(refs...)
 	for _, ref := range refs {

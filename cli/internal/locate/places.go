@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file resolves the addresses of stacks, for every command that works on deployed stacks and otherwise needs no app.
@@ -37,7 +36,7 @@ func (q Query) constructs() bool { return q.Contains != nil }
 // Place is a stack that an address refers to, or in which the address may refer to a construct. The stack may not be deployed.
 type Place struct {
 	// Stack has no account or no region if the address, the app and the command's scope all leave it open.
-	Stack runlog.StackRef
+	Stack addrs.StackRef
 	// Declared is set if the stack was chosen from the app's stacks, as by a glob or a Stage. It is the outermost stack. Stack then has the
 	// account and region to which the app deploys it.
 	Declared *assembly.Stack
@@ -116,7 +115,7 @@ func (book *Addresses) ScopeOf(p Place) Scope {
 }
 
 // Pinned returns the stack of a place with its account and region. It fails if they are open, unless exactly one deployed stack fits.
-func (book *Addresses) Pinned(ctx context.Context, p Place) (runlog.StackRef, error) {
+func (book *Addresses) Pinned(ctx context.Context, p Place) (addrs.StackRef, error) {
 	if p.Declared != nil {
 		return p.Stack, nil
 	}
@@ -127,7 +126,7 @@ func (book *Addresses) Pinned(ctx context.Context, p Place) (runlog.StackRef, er
 
 // EachStack returns the stacks that find returns for the places, without duplicates.
 func EachStack(places []Place, find func(Place) ([]*assembly.Stack, error)) (stacks []*assembly.Stack, err error) {
-	seen := map[runlog.StackRef]bool{}
+	seen := map[addrs.StackRef]bool{}
 	for _, p := range places {
 		found, err := find(p)
 		if err != nil {
@@ -175,7 +174,7 @@ func (a parsedAddress) isGlob() bool { return strings.ContainsAny(a.Name, "*?[{"
 func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([]Place, error) {
 	inPreview := book.AppFlags.Preview.Preview
 	if !inPreview && !strings.Contains(a.first, "/") && IsKnownStack(ctx, book.Plane, a.first) {
-		places, err := book.byName(ctx, a, runlog.StackRef{Name: a.first}, a.first == a.Name)
+		places, err := book.byName(ctx, a, addrs.StackRef{Name: a.first}, a.first == a.Name)
 		if err != nil || places[0].Whole {
 			return places, err
 		}
@@ -208,32 +207,32 @@ func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([
 		return nil, book.noMatch(a, app.stacks)
 	}
 	if !q.constructs() {
-		return book.byName(ctx, a, runlog.StackRef{Name: a.DefaultName()}, true)
+		return book.byName(ctx, a, addrs.StackRef{Name: a.DefaultName()}, true)
 	}
 	for path := a.Name; strings.Contains(path, "/"); path = path[:strings.LastIndexByte(path, '/')] {
 		if name := (addrs.Stack{Name: path}).DefaultName(); IsKnownStack(ctx, book.Plane, name) {
-			return book.byName(ctx, a, runlog.StackRef{Name: name}, path == a.Name)
+			return book.byName(ctx, a, addrs.StackRef{Name: name}, path == a.Name)
 		}
 	}
-	return book.byName(ctx, a, runlog.StackRef{Name: a.first}, a.first == a.Name)
+	return book.byName(ctx, a, addrs.StackRef{Name: a.first}, a.first == a.Name)
 }
 
 // byName returns the one place of an address whose outermost stack is ref. whole is false if the address continues below that stack.
-func (book *Addresses) byName(ctx context.Context, a parsedAddress, ref runlog.StackRef, whole bool) ([]Place, error) {
-	within, err := book.Scope.Narrowed(a.text, runlog.StackRef{Account: cmp.Or(ref.Account, a.Account), Region: cmp.Or(ref.Region, a.Region)})
+func (book *Addresses) byName(ctx context.Context, a parsedAddress, ref addrs.StackRef, whole bool) ([]Place, error) {
+	within, err := book.Scope.Narrowed(a.text, addrs.StackRef{Account: cmp.Or(ref.Account, a.Account), Region: cmp.Or(ref.Region, a.Region)})
 	if err != nil {
 		return nil, err
 	}
 	if within, err = book.search(ctx, within, ref.Name); err != nil {
 		return nil, err
 	}
-	ref = runlog.StackRef{Account: within.Account, Region: within.Region, Name: book.nestedName(ctx, ref.Name, a.inner)}
+	ref = addrs.StackRef{Account: within.Account, Region: within.Region, Name: book.nestedName(ctx, ref.Name, a.inner)}
 	return []Place{{Stack: ref, Whole: whole && a.inner == a.Nested}}, nil
 }
 
 // stacksInApp returns the app's stacks for an address that can't refer to a construct.
 func (book *Addresses) stacksInApp(ctx context.Context, q Query, a parsedAddress, stacks []*assembly.Stack) ([]Place, error) {
-	var atPath []runlog.StackRef
+	var atPath []addrs.StackRef
 	isName := false
 	for _, s := range stacks {
 		switch {
@@ -250,7 +249,7 @@ func (book *Addresses) stacksInApp(ctx context.Context, q Query, a parsedAddress
 	case len(atPath) == 1:
 		return book.byName(ctx, a, atPath[0], true)
 	case isName:
-		return book.byName(ctx, a, runlog.StackRef{Name: a.Name}, true)
+		return book.byName(ctx, a, addrs.StackRef{Name: a.Name}, true)
 	}
 	if isStage := RefuseStage(stacks, a.Name); isStage != nil && !q.Several && !IsKnownStack(ctx, book.Plane, a.DefaultName()) {
 		return nil, isStage

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -32,7 +33,7 @@ func (book *Addresses) withoutApp(ctx context.Context, a parsedAddress) ([]Place
 		glob += "-*"
 	}
 	within := Scope{Account: a.Account, Region: a.Region}
-	found := slices.DeleteFunc(known, func(ref runlog.StackRef) bool { return !within.Has(ref) || !matchesGlob(glob, ref.Name) })
+	found := slices.DeleteFunc(known, func(ref addrs.StackRef) bool { return !within.Has(ref) || !matchesGlob(glob, ref.Name) })
 
 	switch {
 	case len(found) == 0 && !a.isGlob():
@@ -44,7 +45,7 @@ func (book *Addresses) withoutApp(ctx context.Context, a parsedAddress) ([]Place
 			Next:   "`slipway state list` shows the names.",
 		}}
 	case glob != a.Name:
-		names := collections.SortUnique(collections.Map(found, func(ref runlog.StackRef) string { return ref.Name }))
+		names := collections.SortUnique(collections.Map(found, func(ref addrs.StackRef) string { return ref.Name }))
 		address := texts.ForShell(texts.JoinNonEmpty("/", a.Account, a.Region, glob))
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: "stack_not_found", Summary: fmt.Sprintf("no stack matches %q%s", a.text, book.Scope),
@@ -52,11 +53,11 @@ func (book *Addresses) withoutApp(ctx context.Context, a parsedAddress) ([]Place
 			Next:   "Run the command in the app's directory, or write " + address + ", which selects " + Abridged(names) + ".",
 		}}
 	}
-	return collections.Map(found, func(ref runlog.StackRef) Place { return Place{Stack: ref, Whole: true, matched: true} }), nil
+	return collections.Map(found, func(ref addrs.StackRef) Place { return Place{Stack: ref, Whole: true, matched: true} }), nil
 }
 
 // knownStacks returns the outermost stacks in the scope that have state, or a recent deploy. An interrupted first deploy may have left no state.
-func (book *Addresses) knownStacks(ctx context.Context) ([]runlog.StackRef, error) {
+func (book *Addresses) knownStacks(ctx context.Context) ([]addrs.StackRef, error) {
 	runs, err := book.Plane.Log().ListRuns(ctx, runlog.Filter{Limit: ListedRuns})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
@@ -74,7 +75,7 @@ func (book *Addresses) knownStacks(ctx context.Context) ([]runlog.StackRef, erro
 		known = append(known, book.listedStacks(ctx)...)
 	}
 
-	known = slices.DeleteFunc(known, func(ref runlog.StackRef) bool {
+	known = slices.DeleteFunc(known, func(ref addrs.StackRef) bool {
 		return ref.Name == "" || state.OutermostStack(ref.Name) != ref.Name || !book.Scope.Has(ref)
 	})
 	slices.SortFunc(known, stackgroup.Compare)

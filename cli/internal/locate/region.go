@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Select is assembly.Select with the rule for the flag --region: a literal name that matches stacks in several regions selects only those
@@ -83,7 +82,7 @@ func (sel *Selector) splitByRegion(asm *assembly.Assembly, pattern string, opts 
 func (sel *Selector) PatternOf(s *assembly.Stack) string {
 	const anyAccount = "000000000000" // An address needs an account. A stack without one matches every account.
 	ref := TargetOf(s, sel.Home)
-	return runlog.StackRef{Account: cmp.Or(ref.Account, anyAccount), Region: cmp.Or(ref.Region, sel.Scope.Region), Name: s.ID}.String()
+	return addrs.StackRef{Account: cmp.Or(ref.Account, anyAccount), Region: cmp.Or(ref.Region, sel.Scope.Region), Name: s.ID}.String()
 }
 
 func (sel *Selector) listAddresses(stacks []*assembly.Stack) string {

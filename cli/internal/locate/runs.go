@@ -27,7 +27,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 	if err == nil || !errors.Is(err, runlog.ErrNotFound) {
 		return h, err
 	}
-	of, err := log.ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Account: s.Account, Name: word}, Limit: ListedRuns})
+	of, err := log.ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Account: s.Account, Name: word}, Limit: ListedRuns})
 	if err != nil {
 		return h, fmt.Errorf("listing the runs of stack %s: %w", word, err)
 	}
@@ -37,7 +37,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 		if inRegion := slices.DeleteFunc(slices.Clone(of), func(h runlog.Header) bool { return !s.Has(h.Stack) }); len(inRegion) > 0 {
 			of = inRegion
 		}
-		if names := addrs.OfRuns(of); names.SeveralAccounts() {
+		if names := runlog.StacksOf(of); names.SeveralAccounts() {
 			return h, Unambiguous(word, names.Named(word))
 		}
 		return currentRun(ctx, log, word, of)

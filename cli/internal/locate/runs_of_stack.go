@@ -23,7 +23,7 @@ func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID strin
 		return runlog.Header{}, nil, fmt.Errorf("listing the runs of stack %s: %w", stack, err)
 	}
 	var changes []runlog.Header
-	var candidates []runlog.StackRef
+	var candidates []addrs.StackRef
 	for _, h := range runs {
 		if h.Command != runlog.CommandPlan {
 			changes = append(changes, h)
@@ -61,7 +61,7 @@ func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID strin
 // runOfStack returns the stack's part of the run that word identifies, which may be a deployment. If the stack has further runs in that
 // deployment, it returns them too.
 func (s Scope) runOfStack(ctx context.Context, log runlog.Store, stack, word string) (runlog.Header, []runlog.Header, error) {
-	isOfStack := func(ref runlog.StackRef) bool { return ref.Name == stack && (Scope{Account: s.Account}).Has(ref) }
+	isOfStack := func(ref addrs.StackRef) bool { return ref.Name == stack && (Scope{Account: s.Account}).Has(ref) }
 	missing := diag.Diagnostics{{
 		Severity: diag.Error, Code: "run_not_found", Stack: stack,
 		Summary: fmt.Sprintf("stack %q has no run %q", stack, word),
@@ -112,5 +112,5 @@ func (s Scope) rejectedPlan(ctx context.Context, log runlog.Store, stack string)
 
 // isErrorFor reports whether d is an error (not a warning) about the given stack, in an account that s includes.
 func (s Scope) isErrorFor(d diag.Diagnostic, stack string) bool {
-	return d.Severity == diag.Error && d.Stack == stack && s.Has(runlog.StackRef{Account: d.Account})
+	return d.Severity == diag.Error && d.Stack == stack && s.Has(addrs.StackRef{Account: d.Account})
 }

@@ -33,14 +33,14 @@ type Scope struct {
 func StatesOf(plane Plane) stackstate.Bucket { return stackstate.New(plane.States(), plane.Log()) }
 
 // Has reports whether a stack is in the scope. State of format version 1 has no region, and matches every region.
-func (s Scope) Has(ref runlog.StackRef) bool {
+func (s Scope) Has(ref addrs.StackRef) bool {
 	return (s.Account == "" || ref.Account == "" || ref.Account == s.Account) &&
 		(s.Region == "" || ref.Region == "" || ref.Region == partition.Region(s.Region))
 }
 
 // filter returns the run log filter that matches the named stack within the scope.
-func (s Scope) filter(name string) runlog.StackRef {
-	return runlog.StackRef{Account: s.Account, Region: partition.Region(s.Region), Name: name}
+func (s Scope) filter(name string) addrs.StackRef {
+	return addrs.StackRef{Account: s.Account, Region: partition.Region(s.Region), Name: name}
 }
 
 // String describes the scope in a form that can be appended to a message, such as " in eu-west-1". It returns "" for an unlimited scope.
@@ -61,18 +61,18 @@ func InRegion(region string) string {
 
 // List returns the stacks that have the given name and are in the account and region of s. An empty name matches all stacks. The candidates
 // come from the list argument, which is one of the List methods of states.
-func (s Scope) List(ctx context.Context, states stackstate.Bucket, list func(context.Context) ([]runlog.StateAddress, error), name string) ([]runlog.StateAddress, error) {
+func (s Scope) List(ctx context.Context, states stackstate.Bucket, list func(context.Context) ([]addrs.StateAddress, error), name string) ([]addrs.StateAddress, error) {
 	all, err := list(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var found []runlog.StateAddress
+	var found []addrs.StateAddress
 	for _, at := range all {
 		if name != "" && at.Name != name {
 			continue
 		}
 		if s.StateAccount != "" && !at.AccountPrefix && at.Account == states.Account() {
-			claimed := runlog.StackRef{Account: s.StateAccount, Region: at.Region, Name: at.Name}
+			claimed := addrs.StackRef{Account: s.StateAccount, Region: at.Region, Name: at.Name}
 			there, err := states.Locate(ctx, claimed, s.StateAccount)
 			if err != nil {
 				return nil, err
@@ -89,18 +89,18 @@ func (s Scope) List(ctx context.Context, states stackstate.Bucket, list func(con
 }
 
 // Deployed returns the stacks in the scope that have state and the given name. An empty name matches all.
-func (s Scope) Deployed(ctx context.Context, states stackstate.Bucket, name string) ([]runlog.StateAddress, error) {
-	return s.List(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.Search(ctx, s.Account, name) }, name)
+func (s Scope) Deployed(ctx context.Context, states stackstate.Bucket, name string) ([]addrs.StateAddress, error) {
+	return s.List(ctx, states, func(ctx context.Context) ([]addrs.StateAddress, error) { return states.Search(ctx, s.Account, name) }, name)
 }
 
 // Locks returns the locked stacks that have the given name. These stacks may have no state yet.
-func (s Scope) Locks(ctx context.Context, states stackstate.Bucket, name string) ([]runlog.StateAddress, error) {
-	return s.List(ctx, states, func(ctx context.Context) ([]runlog.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
+func (s Scope) Locks(ctx context.Context, states stackstate.Bucket, name string) ([]addrs.StateAddress, error) {
+	return s.List(ctx, states, func(ctx context.Context) ([]addrs.StateAddress, error) { return states.ListLocks(ctx, name) }, name)
 }
 
 // OneAccount returns an error if stacks with the given name exist in more than one account. It considers the deployed stacks, and also the
 // stacks in found.
-func (s Scope) OneAccount(ctx context.Context, states stackstate.Bucket, name string, found []runlog.StateAddress) error {
+func (s Scope) OneAccount(ctx context.Context, states stackstate.Bucket, name string, found []addrs.StateAddress) error {
 	deployed, err := s.Deployed(ctx, states, name)
 	if all := Identities(slices.Concat(found, deployed)); err != nil || addrs.Of(all...).SeveralAccounts() {
 		return cmp.Or(err, Unambiguous(name, all))
@@ -166,18 +166,18 @@ func (s Scope) lockingRun(ctx context.Context, states stackstate.Bucket, name st
 // assumes the control plane's account, unless the scope specifies one. If recent runs show a stack of that name in another account, guess
 // fails and the user must specify the account. It can't simply take the account from those runs, because older runs in yet another account
 // may have expired.
-func (s Scope) Guess(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
+func (s Scope) Guess(ctx context.Context, plane Plane, name string) (addrs.StackRef, error) {
 	own, region, err := plane.Identity(ctx)
-	ref := runlog.StackRef{Account: cmp.Or(s.Account, own), Region: cmp.Or(s.Region, region), Name: name}
+	ref := addrs.StackRef{Account: cmp.Or(s.Account, own), Region: cmp.Or(s.Region, region), Name: name}
 	if err != nil || s.Account != "" {
 		return ref, err
 	}
-	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name, Region: partition.Region(ref.Region)}, Limit: ListedRuns})
+	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Name: name, Region: partition.Region(ref.Region)}, Limit: ListedRuns})
 	if err != nil {
 		return ref, fmt.Errorf("listing the runs of stack %s: %w", name, err)
 	}
 	known := deployedStacks(runs)
-	if !slices.ContainsFunc(known, func(other runlog.StackRef) bool { return other.Account != own }) {
+	if !slices.ContainsFunc(known, func(other addrs.StackRef) bool { return other.Account != own }) {
 		return ref, nil
 	}
 	if len(known) > 1 {
@@ -190,8 +190,8 @@ func (s Scope) Guess(ctx context.Context, plane Plane, name string) (runlog.Stac
 }
 
 // deployedStacks returns the stacks that appear in the runs and have not been destroyed. The runs must be sorted newest first.
-func deployedStacks(runs []runlog.Header) (deployed []runlog.StackRef) {
-	seen := map[runlog.StackRef]bool{}
+func deployedStacks(runs []runlog.Header) (deployed []addrs.StackRef) {
+	seen := map[addrs.StackRef]bool{}
 	for _, h := range runs {
 		if !slices.Contains(deploying, h.Command) || seen[h.Stack] {
 			continue
@@ -205,8 +205,8 @@ func deployedStacks(runs []runlog.Header) (deployed []runlog.StackRef) {
 }
 
 // Identities returns the stacks that the state files belong to.
-func Identities(list []runlog.StateAddress) []runlog.StackRef {
-	refs := make([]runlog.StackRef, len(list))
+func Identities(list []addrs.StateAddress) []addrs.StackRef {
+	refs := make([]addrs.StackRef, len(list))
 	for i, at := range list {
 		refs[i] = at.StackRef
 	}
@@ -214,7 +214,7 @@ func Identities(list []runlog.StateAddress) []runlog.StackRef {
 }
 
 // Unambiguous returns an error that lists the candidates if a name matches more than one stack. Duplicate candidates count once.
-func Unambiguous(name string, candidates []runlog.StackRef) error {
+func Unambiguous(name string, candidates []addrs.StackRef) error {
 	var regions, places []string
 	for _, ref := range candidates {
 		regions = append(regions, ref.Region)
@@ -241,13 +241,13 @@ func Unambiguous(name string, candidates []runlog.StackRef) error {
 }
 
 // StackAt returns an assembly.Stack that identifies a deployed stack, for a run that needs no app.
-func StackAt(ref runlog.StackRef) *assembly.Stack {
+func StackAt(ref addrs.StackRef) *assembly.Stack {
 	return &assembly.Stack{ID: ref.Name, Name: ref.Name, DisplayName: ref.Name, Account: ref.Account, Region: ref.Region}
 }
 
 // Narrowed returns a copy of the scope that is limited to the account and region of the addressed stack. The stack's region overrides
 // --region, just as the region in a CDK stack's env property does.
-func (s Scope) Narrowed(address string, ref runlog.StackRef) (Scope, error) {
+func (s Scope) Narrowed(address string, ref addrs.StackRef) (Scope, error) {
 	if s.Account != "" && ref.Account != "" && ref.Account != s.Account {
 		return s, refusal("wrong_environment", fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.Account),
 			"Leave out --account and "+AccountVariable+".")
@@ -277,12 +277,12 @@ func (s Scope) DeployedRootStacks(ctx context.Context, plane Plane, wanted []str
 
 // deployedByName returns the deployed stack with the given name. With a control plane, it does not check that the stack exists; the run checks
 // that later.
-func (s Scope) deployedByName(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
+func (s Scope) deployedByName(ctx context.Context, plane Plane, name string) (addrs.StackRef, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.Guess(ctx, plane, state.OutermostStack(name))
 	}
 	files, err := s.Find(ctx, StatesOf(plane), name)
-	return runlog.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.Region), Name: name}, err
+	return addrs.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.Region), Name: name}, err
 }
 
 // DeployedOrNew finds one stack by name, as DeployedRootStacks does. It also accepts a stack that has no state, and assumes that such a
@@ -290,7 +290,7 @@ func (s Scope) deployedByName(ctx context.Context, plane Plane, name string) (ru
 func (s Scope) DeployedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
 	stacks, err := s.DeployedRootStacks(ctx, plane, []string{name})
 	if errors.Is(err, errNoState) {
-		return []*assembly.Stack{StackAt(runlog.StackRef{Account: s.Account, Region: s.Region, Name: state.OutermostStack(name)})}, nil
+		return []*assembly.Stack{StackAt(addrs.StackRef{Account: s.Account, Region: s.Region, Name: state.OutermostStack(name)})}, nil
 	}
 	return stacks, err
 }

@@ -73,7 +73,7 @@ func (book *Addresses) searchDeclared(ctx context.Context, places []Place) ([]Pl
 
 // isAt reports whether a stack exists. It tries the run log first, because the list of stacks needs a run. After an error it is true, so
 // that the command keeps its default.
-func (book *Addresses) isAt(ctx context.Context, ref runlog.StackRef) bool {
+func (book *Addresses) isAt(ctx context.Context, ref addrs.StackRef) bool {
 	runs, err := book.Plane.Log().ListRuns(ctx, runlog.Filter{Stack: ref, Limit: recentRuns})
 	if err != nil || len(deployedStacks(runs)) > 0 {
 		return true
@@ -84,7 +84,7 @@ func (book *Addresses) isAt(ctx context.Context, ref runlog.StackRef) bool {
 	return IsAmong(book.listedStacks(ctx), ref)
 }
 
-func (book *Addresses) listedStacks(ctx context.Context) []runlog.StackRef {
+func (book *Addresses) listedStacks(ctx context.Context) []addrs.StackRef {
 	if book.Plane.Capabilities().Queries == nil {
 		return nil
 	}
@@ -95,15 +95,15 @@ func (book *Addresses) listedStacks(ctx context.Context) []runlog.StackRef {
 			book.unresponsive = err
 		}
 
-		book.listed = new(collections.Map(list.Stacks, func(e stacklist.Entry) runlog.StackRef {
-			return runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
+		book.listed = new(collections.Map(list.Stacks, func(e stacklist.Entry) addrs.StackRef {
+			return addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
 		}))
 	}
 	return *book.listed
 }
 
-func (book *Addresses) listedWithName(ctx context.Context, within Scope, name string) []runlog.StackRef {
-	return slices.DeleteFunc(slices.Clone(book.listedStacks(ctx)), func(ref runlog.StackRef) bool { return ref.Name != name || !within.Has(ref) })
+func (book *Addresses) listedWithName(ctx context.Context, within Scope, name string) []addrs.StackRef {
+	return slices.DeleteFunc(slices.Clone(book.listedStacks(ctx)), func(ref addrs.StackRef) bool { return ref.Name != name || !within.Has(ref) })
 }
 
 // narrowToListed narrows a scope to the only stack of a name that the caller may see in it. It keeps the scope if there is none.
@@ -126,20 +126,20 @@ func (book *Addresses) narrowToListed(ctx context.Context, within Scope, name st
 }
 
 // adviseAddress names the places of a stack that is not deployed where the command is about to work.
-func (book *Addresses) adviseAddress(ctx context.Context, within Scope, guessed runlog.StackRef) {
+func (book *Addresses) adviseAddress(ctx context.Context, within Scope, guessed addrs.StackRef) {
 	if deployed := book.listedWithName(ctx, within, guessed.Name); len(deployed) > 0 {
 		book.Streams.Notice("This command works in %s, but stack %s was deployed elsewhere. %s", DescribePlace(guessed), guessed.Name, addressAdvice(deployed))
 	}
 }
 
 // withAddresses makes an error of Unambiguous advise addresses, because --region would also move the search for the control plane.
-func withAddresses(ambiguous error, candidates []runlog.StackRef) error {
+func withAddresses(ambiguous error, candidates []addrs.StackRef) error {
 	list := diag.From(ambiguous)
 	list[0].Next = addressAdvice(candidates)
 	return list
 }
 
-func addressAdvice(candidates []runlog.StackRef) string {
-	addresses := collections.Map(candidates, func(ref runlog.StackRef) string { return addrs.InCommand(ref) })
+func addressAdvice(candidates []addrs.StackRef) string {
+	addresses := collections.Map(candidates, func(ref addrs.StackRef) string { return addrs.InCommand(ref) })
 	return "Name it by its address: " + Abridged(collections.SortUnique(addresses)) + "."
 }

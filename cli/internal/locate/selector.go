@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -103,17 +103,17 @@ func (sel *Selector) WithoutEmpty(stacks []*assembly.Stack) []*assembly.Stack {
 }
 
 // RefOf returns the identity of a stack. The account and region are empty if the stack does not specify them.
-func RefOf(s *assembly.Stack) runlog.StackRef {
-	return runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
+func RefOf(s *assembly.Stack) addrs.StackRef {
+	return addrs.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
 }
 
 // RefsOf returns the identity of each stack, as RefOf does.
-func RefsOf(stacks []*assembly.Stack) []runlog.StackRef {
+func RefsOf(stacks []*assembly.Stack) []addrs.StackRef {
 	return collections.Map(stacks, RefOf)
 }
 
 // IsStack reports whether ref refers to s. An environment-agnostic stack matches any account and region.
-func IsStack(s *assembly.Stack, ref runlog.StackRef) bool {
+func IsStack(s *assembly.Stack, ref addrs.StackRef) bool {
 	return s.Name == ref.Name && (s.Region == "" || s.Region == ref.Region) && (s.Account == "" || s.Account == ref.Account)
 }
 

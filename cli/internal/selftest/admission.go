@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -39,8 +40,8 @@ func (t *ControlPlane) admitted(ctx context.Context, submitted, uploaded string)
 	return finding.Check{Name: c.Name, Verdict: finding.OK, Detail: "the policy admits the test"}
 }
 
-func (t *ControlPlane) ref(stack string) runlog.StackRef {
-	return runlog.StackRef{Account: t.Account, Region: t.Region, Name: stack}
+func (t *ControlPlane) ref(stack string) addrs.StackRef {
+	return addrs.StackRef{Account: t.Account, Region: t.Region, Name: stack}
 }
 
 // rule returns, as JSON, the rule that the user must add to the admission policy to allow the self-test. The new rule needs an IAM role to

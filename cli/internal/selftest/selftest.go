@@ -163,5 +163,5 @@ func (t *Test) runStep(ctx context.Context, r route, s step) finding.Check {
 }
 
 func (t *Test) destroyCommand(stack, region string) string {
-	return "`slipway destroy " + addrs.InCommand(runlog.StackRef{Account: t.Account, Region: region, Name: stack}) + " --from-state`"
+	return "`slipway destroy " + addrs.InCommand(addrs.StackRef{Account: t.Account, Region: region, Name: stack}) + " --from-state`"
 }

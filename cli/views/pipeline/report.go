@@ -87,7 +87,7 @@ func (r *Report) Events(list []runlog.Event) {
 			}
 			// Skip a warning that is already in the report, because a run repeats the warnings of its plan.
 			if !slices.ContainsFunc(r.reported[[2]string{e.Stack, e.LogicalID}], same) {
-				account := r.stacks().Account(addrs.OfEvent(e))
+				account := r.stacks().Account(runlog.StackOf(e))
 				r.Problem(diag.Diagnostic{Severity: diag.Warning, Code: cmp.Or(
 					e.Code, "unclassified",
 				), Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
@@ -217,7 +217,7 @@ func (r *Report) findings() (list diag.Diagnostics) {
 	for _, s := range failed {
 		list = append(list, diag.Diagnostic{
 			Severity: diag.Error, Code: "operation_failed", Summary: s.name() + " failed", Detail: messageOf(s.Event),
-			Stack: s.Stack, Account: stacks.Account(addrs.OfEvent(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
+			Stack: s.Stack, Account: stacks.Account(runlog.StackOf(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
 		})
 	}
 	if r.Run.Cancelled() {

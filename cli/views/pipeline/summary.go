@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -48,7 +49,7 @@ func (r *Report) markdown(room int, as style) string {
 	var problems, stacks, outputs, allowed []string
 	names := r.stacks()
 	constructs := r.constructs()
-	stackCell := func(ref runlog.StackRef) string { return code(constructs.Stack(names.Label(ref))) }
+	stackCell := func(ref addrs.StackRef) string { return code(constructs.Stack(names.Label(ref))) }
 	findings := r.findings()
 	if r.Run.RunID == "" || r.Run.Result == runlog.ResultSucceeded {
 		shown := planview.ShownBy(r.Plans)

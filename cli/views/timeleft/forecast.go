@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -48,7 +49,7 @@ type Forecast struct {
 	since time.Time
 	// requested has an entry for each stack with remaining work. The value is true once the read of that stack's earlier runs has been
 	// started.
-	requested map[runlog.StackRef]bool
+	requested map[addrs.StackRef]bool
 	reading   chan []timings
 	stop      context.CancelFunc
 	earlier   timings
@@ -62,7 +63,7 @@ type Forecast struct {
 func New(log Log, plans []plan.StackView) *Forecast {
 	f := &Forecast{
 		log: log, planUnknown: len(plans) == 0,
-		left: map[Operation]time.Time{}, ended: map[Operation]bool{}, requested: map[runlog.StackRef]bool{}, earlier: timings{},
+		left: map[Operation]time.Time{}, ended: map[Operation]bool{}, requested: map[addrs.StackRef]bool{}, earlier: timings{},
 	}
 	f.late, f.markLate = context.WithCancel(context.Background())
 	for _, v := range plans {
@@ -157,7 +158,7 @@ func (f *Forecast) Tick(now time.Time) {
 }
 
 // onlyDeletes reports whether the plan is known, and has nothing but deletes left for a stack.
-func (f *Forecast) onlyDeletes(stack runlog.StackRef) bool {
+func (f *Forecast) onlyDeletes(stack addrs.StackRef) bool {
 	for op := range f.left {
 		if op.stack() == stack && op.Action != string(diff.ActionDelete) {
 			return false

@@ -12,6 +12,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -35,8 +36,8 @@ func operationOf(e runlog.Event) Operation {
 	return Operation{Stack: e.Stack, Account: e.Account, Region: e.Region, LogicalID: e.LogicalID, Type: e.ResourceType, Action: e.Action}
 }
 
-func (o Operation) stack() runlog.StackRef {
-	return runlog.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}
+func (o Operation) stack() addrs.StackRef {
+	return addrs.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}
 }
 
 // kind returns o without its logical ID. The result stands for the same action on any resource of the same type in the stack.
@@ -81,7 +82,7 @@ func timingsOf(events []runlog.Event) timings {
 //
 // With --direct, each event takes a request. So history leaves out the runs that have deleted nothing if onlyDeletes is true. If all runs
 // were shorter than editDelay, this one most likely is too, and history first waits until late is closed.
-func history(ctx context.Context, log Log, stack runlog.StackRef, onlyDeletes bool, late <-chan struct{}) (runs []timings) {
+func history(ctx context.Context, log Log, stack addrs.StackRef, onlyDeletes bool, late <-chan struct{}) (runs []timings) {
 	headers, _ := log.ListRuns(ctx, runlog.Filter{Stack: stack, Limit: listedRuns})
 	headers = slices.DeleteFunc(slices.Clone(headers), func(h runlog.Header) bool {
 		c := h.Counts

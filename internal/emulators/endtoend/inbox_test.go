@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -125,7 +126,7 @@ func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	var runs []runlog.Header
 	w.until("the stack's run is there", func(ctx context.Context) (bool, error) {
 		var err error
-		runs, err = w.plane.Engine.Log.ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Account: w.descriptor.Account, Region: region, Name: stack}})
+		runs, err = w.plane.Engine.Log.ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Account: w.descriptor.Account, Region: region, Name: stack}})
 		return len(runs) > 0, err
 	})
 	h := w.wait(runs[0].Root)
@@ -136,7 +137,7 @@ func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	w.wantLiveMatchesState(w.stackState(stack))
 	w.wantUnlocked(stack)
 	w.run(asm, run.Submission{Command: runlog.CommandDestroy}, runlog.ResultSucceeded)
-	after, err := w.plane.Engine.Log.ListRuns(t.Context(), runlog.Filter{Stack: runlog.StackRef{Account: w.descriptor.Account, Region: region, Name: stack}})
+	after, err := w.plane.Engine.Log.ListRuns(t.Context(), runlog.Filter{Stack: addrs.StackRef{Account: w.descriptor.Account, Region: region, Name: stack}})
 	if err != nil || len(after) != 2 {
 		t.Errorf("the stack had %d runs, want its deploy and its destroy: %v", len(after), err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -189,7 +190,7 @@ func (p previewUser) kill(stack string, deploy []string) {
 		p.Fatalf("the deploy of %s has succeeded, want it to be killed", stack)
 	}
 	if p.mode == "plane" {
-		runs, err := p.plane.Engine.Log.ListRuns(p.Context(), runlog.Filter{Stack: runlog.StackRef{Name: stack}})
+		runs, err := p.plane.Engine.Log.ListRuns(p.Context(), runlog.Filter{Stack: addrs.StackRef{Name: stack}})
 		p.check(err)
 		_, err = p.machines.StopExecution(p.Context(), &sfn.StopExecutionInput{ExecutionArn: new(p.descriptor.Execution(runs[0].Execution))})
 		p.check(err)

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -231,7 +232,7 @@ func (w *world) inbox(i int) {
 func (w *world) deadRuns(i int) {
 	w.Helper()
 	planner := w.planes["planner"].Engine
-	stack := request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: fmt.Sprintf("dead-%d", i)}, DisplayName: "dead"}
+	stack := request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: fmt.Sprintf("dead-%d", i)}, DisplayName: "dead"}
 	first := `{"Type":"AWS::SQS::Queue","Properties":{"VisibilityTimeout":5}}`
 	if i == 0 {
 		stack.Role = &acting.Role{ARN: role, ExternalID: "acme"}

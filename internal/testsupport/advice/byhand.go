@@ -9,18 +9,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Deployed is a resource that a stack in the sandbox uses.
 type Deployed struct {
 	*state.Resource
-	Stack     runlog.StackRef
+	Stack     addrs.StackRef
 	LogicalID string
 }
 
@@ -44,7 +44,7 @@ func Resources(ctx context.Context, plane *local.Plane) (all []Deployed, _ error
 }
 
 // States returns the state files of the chosen stacks of a sandbox, by address.
-func States(ctx context.Context, plane *local.Plane, chosen func(runlog.StackRef) bool) (map[string]string, error) {
+func States(ctx context.Context, plane *local.Plane, chosen func(addrs.StackRef) bool) (map[string]string, error) {
 	bucket := stackstate.New(plane.States(), nil)
 	stacks, err := bucket.List(ctx)
 	if err != nil {

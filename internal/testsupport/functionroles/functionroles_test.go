@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -140,8 +141,8 @@ func TestTheActionsAreThoseOfTheStoresOnAWS(t *testing.T) {
 	same(l.UpdateHeader(ctx, h))
 	same(l.ListRuns(ctx, runlog.Filter{}))
 	same(l.ListRuns(ctx, runlog.Filter{Open: true}))
-	same(l.SetHead(ctx, runlog.StackRef{}, "run"))
-	same(l.Head(ctx, runlog.StackRef{}))
+	same(l.SetHead(ctx, addrs.StackRef{}, "run"))
+	same(l.Head(ctx, addrs.StackRef{}))
 	same(l.PutOp(ctx, "run", runlog.StatusNew, runlog.Op{OpID: "op"}))
 	same(l.Op(ctx, "run", "op"))
 	same(l.Ops(ctx, "run"))

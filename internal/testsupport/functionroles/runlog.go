@@ -3,6 +3,7 @@ package functionroles
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -42,11 +43,11 @@ func (l log) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, 
 	return l.authorized(ctx, putItem).UpdateHeader(ctx, h)
 }
 
-func (l log) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
+func (l log) SetHead(ctx context.Context, stack addrs.StackRef, runID string) error {
 	return l.authorized(ctx, putItem).SetHead(ctx, stack, runID)
 }
 
-func (l log) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
+func (l log) Head(ctx context.Context, stack addrs.StackRef) (string, error) {
 	return l.authorized(ctx, getItem).Head(ctx, stack)
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -102,12 +103,12 @@ func (f RunLog) ListRuns(ctx context.Context, filter runlog.Filter) ([]runlog.He
 }
 
 // SetHead implements runlog.Store.
-func (f RunLog) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
+func (f RunLog) SetHead(ctx context.Context, stack addrs.StackRef, runID string) error {
 	return f(Call{Name: "set head", Of: stack.Name, Run: runID, Writes: true}, func(s runlog.Store) error { return s.SetHead(ctx, stack, runID) })
 }
 
 // Head implements runlog.Store.
-func (f RunLog) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
+func (f RunLog) Head(ctx context.Context, stack addrs.StackRef) (string, error) {
 	return invoke(f, Call{Name: "head", Of: stack.Name}, func(s runlog.Store) (string, error) { return s.Head(ctx, stack) })
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -16,7 +17,7 @@ import (
 type RunLog struct {
 	mu    sync.Mutex
 	runs  map[string]*entries
-	heads map[runlog.StackRef]string
+	heads map[addrs.StackRef]string
 }
 
 // entries holds the stored data of one run. Its operations and events are kept in encoded form, as the real implementations of runlog.Store
@@ -31,7 +32,7 @@ type entries struct {
 func (m *RunLog) of(runID string) *entries {
 	if m.runs == nil {
 		m.runs = map[string]*entries{}
-		m.heads = map[runlog.StackRef]string{}
+		m.heads = map[addrs.StackRef]string{}
 	}
 	if m.runs[runID] == nil {
 		m.runs[runID] = &entries{ops: map[string][]byte{}, events: map[string][]byte{}, versions: map[string]int64{}}
@@ -129,7 +130,7 @@ func (m *RunLog) ListRuns(_ context.Context, f runlog.Filter) ([]runlog.Header, 
 }
 
 // SetHead implements runlog.Store.
-func (m *RunLog) SetHead(_ context.Context, stack runlog.StackRef, runID string) error {
+func (m *RunLog) SetHead(_ context.Context, stack addrs.StackRef, runID string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.of(runID)
@@ -138,7 +139,7 @@ func (m *RunLog) SetHead(_ context.Context, stack runlog.StackRef, runID string)
 }
 
 // Head implements runlog.Store.
-func (m *RunLog) Head(_ context.Context, stack runlog.StackRef) (string, error) {
+func (m *RunLog) Head(_ context.Context, stack addrs.StackRef) (string, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.heads[stack], nil

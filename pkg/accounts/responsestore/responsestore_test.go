@@ -15,8 +15,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/providers/custom"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -72,7 +72,7 @@ func (a *account) open(t *testing.T, region string) (context.Context, Store) {
 	t.Cleanup(server.Close)
 	cfg := aws.Config{BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("READER", "b", ""), RetryMaxAttempts: 1}
 	home := &custom.Bucket{Client: s3store.NewClient(cfg, "us-east-1"), Name: "state", Owner: "111122223333", Signer: credentials.NewStaticCredentialsProvider("SIGNER", "b", "")}
-	ctx := acting.With(t.Context(), acting.Acting{Stack: runlog.StackRef{Account: "444455556666", Region: region, Name: "App"}})
+	ctx := acting.With(t.Context(), acting.Acting{Stack: addrs.StackRef{Account: "444455556666", Region: region, Name: "App"}})
 	return ctx, Store{Config: cfg, StateBucket: func(context.Context) (*custom.Bucket, error) { return home, nil }}
 }
 

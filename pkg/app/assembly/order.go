@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // order sorts stacks so that each comes after its dependencies. Independent stacks keep their order. It takes O(stacks × (stacks + edges))
@@ -34,10 +34,10 @@ func order(stacks []*Stack) ([]*Stack, error) {
 // producersInOtherAccounts returns for each stack the stacks of other accounts whose outputs it reads. These are the only references for
 // which the CDK declares no dependency.
 func producersInOtherAccounts(stacks []*Stack) map[*Stack][]*Stack {
-	ref := func(s *Stack) runlog.StackRef {
-		return runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
+	ref := func(s *Stack) addrs.StackRef {
+		return addrs.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
 	}
-	byRef := map[runlog.StackRef]*Stack{}
+	byRef := map[addrs.StackRef]*Stack{}
 	for _, s := range stacks {
 		byRef[ref(s)] = s
 	}

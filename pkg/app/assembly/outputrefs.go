@@ -6,7 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // This file finds the stacks whose outputs a template reads, without evaluating the template.
@@ -15,7 +15,7 @@ import (
 var roleAccount = lazy.Regexp(`:iam::(\d{12}):role/`)
 
 // OutputSources returns the stacks that a JSON template names in Fn::GetStackOutput. It leaves out a reference whose role has a computed account.
-func OutputSources(template []byte, reader runlog.StackRef) (sources []runlog.StackRef) {
+func OutputSources(template []byte, reader addrs.StackRef) (sources []addrs.StackRef) {
 	type reference struct {
 		StackName string
 		Region    any
@@ -23,7 +23,7 @@ func OutputSources(template []byte, reader runlog.StackRef) (sources []runlog.St
 	}
 	for _, r := range jsonvalue.ValuesOf[reference](template, "Fn::GetStackOutput") {
 		region, _ := r.Region.(string)
-		source := runlog.StackRef{Account: reader.Account, Region: cmp.Or(region, reader.Region), Name: r.StackName}
+		source := addrs.StackRef{Account: reader.Account, Region: cmp.Or(region, reader.Region), Name: r.StackName}
 		if r.RoleArn != nil {
 			m := roleAccount().FindSubmatch(r.RoleArn)
 			if m == nil {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // SelectOptions controls which stacks Select returns.
@@ -194,7 +193,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	}
 	if address := addrs.ParseStack(pattern); address.Account != "" && address.Nested == "" {
 		for _, s := range asm.Stacks {
-			ref := runlog.StackRef{Account: cmp.Or(s.Account, o.Home), Region: cmp.Or(s.Region, o.HomeRegion), Name: s.Name}
+			ref := addrs.StackRef{Account: cmp.Or(s.Account, o.Home), Region: cmp.Or(s.Region, o.HomeRegion), Name: s.Name}
 			if address.Matches(ref, s.DisplayName, s.ID) {
 				found = append(found, s)
 			}

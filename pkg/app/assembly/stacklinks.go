@@ -4,27 +4,27 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // This file finds out which stacks of an app use which others.
 
 // Link says that one stack depends on another, or reads a value from it.
 type Link struct {
-	Reader runlog.StackRef `json:"reader"`
-	Source runlog.StackRef `json:"source"`
+	Reader addrs.StackRef `json:"reader"`
+	Source addrs.StackRef `json:"source"`
 }
 
 // Links returns the links in the manifest, and those that a template makes with a literal name. The CDK declares no dependency for a reference
 // that is written by hand, or that crosses accounts. place returns where a stack is deployed.
-func Links(stacks []*Stack, place func(*Stack) runlog.StackRef) (links []Link) {
-	inApp := map[runlog.StackRef]bool{}
-	exporters := map[runlog.StackRef]runlog.StackRef{} // The name in the key is that of the export.
+func Links(stacks []*Stack, place func(*Stack) addrs.StackRef) (links []Link) {
+	inApp := map[addrs.StackRef]bool{}
+	exporters := map[addrs.StackRef]addrs.StackRef{} // The name in the key is that of the export.
 	for _, s := range stacks {
 		at := place(s)
 		inApp[at] = true
 		for _, export := range jsonvalue.ValuesOf[struct{ Name string }](s.Template, "Export") {
-			exporters[runlog.StackRef{Account: at.Account, Region: at.Region, Name: export.Name}] = at
+			exporters[addrs.StackRef{Account: at.Account, Region: at.Region, Name: export.Name}] = at
 		}
 	}
 	seen := map[Link]bool{}
@@ -35,7 +35,7 @@ func Links(stacks []*Stack, place func(*Stack) runlog.StackRef) (links []Link) {
 			sources = append(sources, place(d))
 		}
 		for _, name := range jsonvalue.ValuesOf[string](s.Template, "Fn::ImportValue") {
-			sources = append(sources, exporters[runlog.StackRef{Account: at.Account, Region: at.Region, Name: name}])
+			sources = append(sources, exporters[addrs.StackRef{Account: at.Account, Region: at.Region, Name: name}])
 		}
 		for _, source := range sources {
 			if link := (Link{Reader: at, Source: source}); inApp[source] && source != at && !seen[link] {
@@ -48,14 +48,14 @@ func Links(stacks []*Stack, place func(*Stack) runlog.StackRef) (links []Link) {
 }
 
 // SourcesFirst sorts stacks so that each comes after those that it uses.
-func SourcesFirst(stacks []*Stack, place func(*Stack) runlog.StackRef) []*Stack {
-	sources := map[runlog.StackRef][]runlog.StackRef{}
+func SourcesFirst(stacks []*Stack, place func(*Stack) addrs.StackRef) []*Stack {
+	sources := map[addrs.StackRef][]addrs.StackRef{}
 	for _, l := range Links(stacks, place) {
 		sources[l.Reader] = append(sources[l.Reader], l.Source)
 	}
-	depths := map[runlog.StackRef]int{}
-	var depth func(runlog.StackRef) int
-	depth = func(s runlog.StackRef) int {
+	depths := map[addrs.StackRef]int{}
+	var depth func(addrs.StackRef) int
+	depth = func(s addrs.StackRef) int {
 		if depths[s] == 0 {
 			depths[s] = 1 // This ends a cycle.
 			for _, source := range sources[s] {

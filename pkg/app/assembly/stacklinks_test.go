@@ -3,7 +3,7 @@ package assembly
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func TestReferencesThatTheManifestLacksOrderStacks(t *testing.T) {
@@ -13,7 +13,7 @@ func TestReferencesThatTheManifestLacksOrderStacks(t *testing.T) {
 		{Name: "Net", Template: []byte(`{"Export": {"Name": "vpc"}, "a": {"Fn::GetStackOutput": {"StackName": "Web", "Region": "us-west-2"}}}`)},
 	}
 	got := ""
-	for _, s := range SourcesFirst(stacks, func(s *Stack) runlog.StackRef { return runlog.StackRef{Region: "eu-west-1", Name: s.Name} }) {
+	for _, s := range SourcesFirst(stacks, func(s *Stack) addrs.StackRef { return addrs.StackRef{Region: "eu-west-1", Name: s.Name} }) {
 		got += s.Name
 	}
 	if got != "NetDataWeb" {

@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -81,7 +80,7 @@ func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: codes.NoResources, Summary: s.app + " has no Resources",
 			Next: "Add a resource. To see what removing the stack would delete, run " +
-				"`slipway destroy " + addrs.InCommand(runlog.StackRef{Name: name}) + " --from-state --dry-run`.",
+				"`slipway destroy " + addrs.InCommand(addrs.StackRef{Name: name}) + " --from-state --dry-run`.",
 		}}
 	case s.opts.StackName == "" && s.opts.Notice != nil:
 		s.opts.Notice("The stack of " + s.app + " is named " + name + ". To choose another name, pass it as the STACK.")

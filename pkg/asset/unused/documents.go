@@ -12,10 +12,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxConcurrentReads is how many documents are read concurrently.
@@ -41,14 +41,14 @@ type document struct {
 	retained state.RetainedAssets
 	// planned lists the stacks of a saved deployment plan. It is set only if this S3 object is the stored request of the command that
 	// created that plan.
-	planned []runlog.StateAddress
+	planned []addrs.StateAddress
 	// written is when a state file or a stored request was written, according to the clock of the machine that wrote it.
 	written time.Time
 }
 
 // storedRequest has the fields of a run's request.json that identify a saved plan and its stacks.
 type storedRequest struct {
-	Stacks  []runlog.StateAddress `json:"stacks"`
+	Stacks  []addrs.StateAddress `json:"stacks"`
 	Options struct {
 		Outline bool `json:"outline"`
 	} `json:"options"`

@@ -6,12 +6,12 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestTheRequestOfASavedPlanNamesItsStacksAndItsTime(t *testing.T) {
-	web := runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}
+	web := addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "web"}
 	body, err := json.Marshal(request.Request{
 		Stacks:    []request.Stack{{StackRef: web, AccountPrefix: true}},
 		Options:   request.Options{Outline: true},
@@ -26,7 +26,7 @@ func TestTheRequestOfASavedPlanNamesItsStacksAndItsTime(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if want := []runlog.StateAddress{{StackRef: web, AccountPrefix: true}}; !slices.Equal(d.planned, want) {
+	if want := []addrs.StateAddress{{StackRef: web, AccountPrefix: true}}; !slices.Equal(d.planned, want) {
 		t.Errorf("the planned stacks are %+v, want %+v", d.planned, want)
 	}
 	if !d.written.Equal(now) {

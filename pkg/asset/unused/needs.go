@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -174,7 +174,7 @@ func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[str
 			continue
 		}
 		n.documents++
-		changed := func(s runlog.StateAddress) bool { return b.changedAfter(states, s, info) }
+		changed := func(s addrs.StateAddress) bool { return b.changedAfter(states, s, info) }
 		if inUse(info) || len(d.planned) > 0 && !slices.ContainsFunc(d.planned, changed) {
 			n.add(d.names)
 		}
@@ -183,7 +183,7 @@ func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[str
 }
 
 // changedAfter reports whether a stack was deployed or destroyed after a plan was requested. Such a plan can no longer be deployed.
-func (b bucket) changedAfter(states []objectstore.Info, s runlog.StateAddress, plan objectstore.Info) bool {
+func (b bucket) changedAfter(states []objectstore.Info, s addrs.StateAddress, plan objectstore.Info) bool {
 	folder := "/" + s.Name + "/" + partition.Region(s.Region)
 	if s.AccountPrefix {
 		folder = "/" + layout.AccountsFolder + "/" + s.Account + folder

@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -378,7 +379,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		return request.Request{}, err
 	}
 	var denied diag.Diagnostics
-	approvals := map[runlog.StackRef]*request.Approval{}
+	approvals := map[addrs.StackRef]*request.Approval{}
 	for i, s := range stacks {
 		if why := whyInvalid(desk.Place(s)); why != "" {
 			return request.Request{}, rejection("invalid_stack_name", "the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -51,7 +52,7 @@ func TestAskingForMoreNeverMeansLessReview(t *testing.T) {
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		p := Policy{Rules: rapid.SliceOfN(rule, 1, 5).Draw(t, "rules")}
-		ask := Ask{Who: Who{Principal: "me"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Account: "111111111111", Name: "s"}, Own: "111111111111"}
+		ask := Ask{Who: Who{Principal: "me"}, Command: runlog.CommandDeploy, Stack: addrs.StackRef{Account: "111111111111", Name: "s"}, Own: "111111111111"}
 		fields := reflect.ValueOf(&ask.Options).Elem()
 		steps := []func(){func() { ask.Role = role }}
 		for i := range fields.NumField() {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -16,7 +17,7 @@ func TestAnAsteriskAllowsEveryCommandExceptApproving(t *testing.T) {
 	}
 	check := func(who string, command runlog.Command, options request.Options, want bool) {
 		t.Helper()
-		_, no := p.Decide(Ask{Who: Who{Principal: who}, Command: command, Stack: runlog.StackRef{Name: "web"}, Options: options})
+		_, no := p.Decide(Ask{Who: Who{Principal: who}, Command: command, Stack: addrs.StackRef{Name: "web"}, Options: options})
 		if (no == nil) != want {
 			t.Errorf("%s by %s with %+v: the refusal is %v, want it allowed: %t", command, who, options, no, want)
 		}

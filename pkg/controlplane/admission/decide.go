@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -38,7 +39,7 @@ type Ask struct {
 	Command runlog.Command
 	// Of is the command that is being planned or cancelled, if Command is "plan" or "cancel".
 	Of      runlog.Command
-	Stack   runlog.StackRef
+	Stack   addrs.StackRef
 	Options request.Options
 	// Role is the ARN of the IAM role that the caller wants the command to run under. If it is "", the admission policy chooses the role.
 	Role string

@@ -6,11 +6,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestOnDriftNeedsWhatTheSeparateCommandsNeed(t *testing.T) {
-	stack := runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "App"}
+	stack := addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "App"}
 	rule := func(command string, needed *Approval) Rule {
 		return Rule{Principals: []string{"ann"}, Stacks: []string{"App"}, Commands: []string{command}, Approval: needed}
 	}

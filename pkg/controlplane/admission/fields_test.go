@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -143,7 +144,7 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 func TestEachGuardedOptionIsRefusedUnlessARuleNamesIt(t *testing.T) {
 	for option := range option.Guarded(request.Options{}) {
 		value := cmp.Or(map[string]string{"recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}[option], "true")
-		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "web"}}
+		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: "web"}}
 		if err := decodeStrict([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +174,7 @@ func TestOnlyARuleThatNamesAControlPlanesStackLetsCallersChangeIt(t *testing.T) 
 	named := Open()
 	named.Rules[0].Stacks = []string{"SlipwayControlPlane-blue"}
 	for _, command := range knownCommands() {
-		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.Command(command), Stack: runlog.StackRef{Name: "SlipwayControlPlane-blue"}}
+		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.Command(command), Stack: addrs.StackRef{Name: "SlipwayControlPlane-blue"}}
 		if _, no := Open().Decide(ask); (no != nil) != tasks.Changes(ask.Command) {
 			t.Errorf("the pattern * decides on %s: %v", command, no)
 		}

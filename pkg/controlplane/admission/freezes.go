@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -46,7 +47,7 @@ func (a *uploadAdmission) freezeOfWaiting(h runlog.Header, req request.Request, 
 		stacks = append(stacks, freeze.Stacks(req)...)
 	}
 	for _, p := range asked.Plans { // They include the sources of moves.
-		stacks = append(stacks, runlog.StackRef{Account: p.Account, Region: p.Region, Name: p.Stack})
+		stacks = append(stacks, addrs.StackRef{Account: p.Account, Region: p.Region, Name: p.Stack})
 	}
 	return a.policy.Freezes.Match(freeze.Requester(req), stacks, a.admitter.Engine.Clock.Now())
 }
@@ -79,7 +80,7 @@ func (a *uploadAdmission) warnOfFrozenApproval(ctx context.Context, runID string
 	if frozen == nil {
 		return nil, nil
 	}
-	frozen.Frozen = slices.DeleteFunc(frozen.Frozen, func(s runlog.StackRef) bool {
+	frozen.Frozen = slices.DeleteFunc(frozen.Frozen, func(s addrs.StackRef) bool {
 		s.Name = state.OutermostStack(s.Name)
 		rights := a.rights(s)
 		return !rights.Names && !rights.Approves

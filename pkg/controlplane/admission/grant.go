@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -100,7 +101,7 @@ func (g *Grant) Origin(origin string) error {
 // The role parameter requests a specific role. If it is "", the admission policy chooses one.
 func (g *Grant) Function(arn, account, role string) (acting.Role, error) {
 	for _, r := range g.a.policy.Rules {
-		if found := r.role(Ask{Stack: runlog.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
+		if found := r.role(Ask{Stack: addrs.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
 			return *found.assumedBy(g.a.uploadKey.who), nil
 		}
 	}
@@ -168,6 +169,6 @@ func (g *Grant) Role(ask Ask) (acting.Role, error) {
 }
 
 // Covers reports whether any rule of the admission policy matches both g's caller and the stack, regardless of the command.
-func (g *Grant) Covers(stack runlog.StackRef) bool {
+func (g *Grant) Covers(stack addrs.StackRef) bool {
 	return g.a.policy.covers(Ask{Who: g.a.uploadKey.who, Stack: stack, Own: g.a.admitter.Account})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -82,7 +83,7 @@ func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 		return req, err
 	}
 	desk := submit.Desk{Account: cmp.Or(a.account, a.admitter.Account), Region: req.Region}
-	byStack := map[runlog.StackRef]diag.Diagnostics{}
+	byStack := map[addrs.StackRef]diag.Diagnostics{}
 	for i, s := range stacks {
 		byStack[desk.Place(s)] = warnings[i]
 	}

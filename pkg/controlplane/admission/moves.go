@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -40,7 +41,7 @@ func (a *uploadAdmission) admitMoves(req *request.Request) {
 		return
 	}
 	req.Moves.Rights = map[string]request.MoveRights{}
-	own := collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef })
+	own := collections.Map(req.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef })
 	for stack := range req.Moves.Resolve().Connected(own) {
 		req.Moves.Rights[stack.String()] = a.moveRights(*req, stack)
 	}
@@ -56,7 +57,7 @@ func (a *uploadAdmission) admitMoves(req *request.Request) {
 }
 
 // moveRights returns what the caller's rules say about a refactor of a stack. If the request only shows moves, a rule for plans is enough.
-func (a *uploadAdmission) moveRights(req request.Request, stack runlog.StackRef) request.MoveRights {
+func (a *uploadAdmission) moveRights(req request.Request, stack addrs.StackRef) request.MoveRights {
 	ask := Ask{Who: a.uploadKey.who, Command: tasks.Refactor, Stack: stack, Own: a.admitter.Account}
 	onlyShows := req.Command == runlog.CommandPlan || writesMoves(req.Command, req.Options)
 	_, no := a.policy.ruleFor(ask)

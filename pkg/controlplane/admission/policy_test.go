@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -28,7 +29,7 @@ const twoTeams = `{"version": 1, "rules": [
 
 func TestDecide(t *testing.T) {
 	web := func(change func(*Ask)) Ask {
-		a := Ask{Who: Who{Principal: "AROAWEB:ann"}, Command: runlog.CommandDeploy, Own: own, Stack: runlog.StackRef{Account: own, Region: "eu-west-1", Name: "web-app"}}
+		a := Ask{Who: Who{Principal: "AROAWEB:ann"}, Command: runlog.CommandDeploy, Own: own, Stack: addrs.StackRef{Account: own, Region: "eu-west-1", Name: "web-app"}}
 		if change != nil {
 			change(&a)
 		}
@@ -104,7 +105,7 @@ func arnOf(r *acting.Role) string {
 }
 
 func TestWithoutAPolicyTheOwnAccountIsOpenToCallersAndNoInboxIs(t *testing.T) {
-	ask := Ask{Who: Who{Principal: "AIDAX"}, Command: runlog.CommandDestroy, Own: own, Stack: runlog.StackRef{Account: own, Region: "eu-west-1", Name: "any"}, Options: request.Options{Force: true}}
+	ask := Ask{Who: Who{Principal: "AIDAX"}, Command: runlog.CommandDestroy, Own: own, Stack: addrs.StackRef{Account: own, Region: "eu-west-1", Name: "any"}, Options: request.Options{Force: true}}
 	if _, no := Open().Decide(ask); no != nil {
 		t.Errorf("got the denial %v, want the request allowed", no)
 	}

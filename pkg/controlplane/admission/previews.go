@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -77,12 +78,12 @@ func removesChanges(command runlog.Command) bool {
 // impliedPreview returns the group under which a request is judged. A destroy or rollback of stacks by name counts as one of their preview,
 // if they all belong to the same one and no other rule allows the command. That choice ignores the options and the role, so that neither
 // can select a rule without an approval.
-func (a *uploadAdmission) impliedPreview(ctx context.Context, sub run.Submission, stacks []runlog.StackRef) (stackgroup.Spec, error) {
+func (a *uploadAdmission) impliedPreview(ctx context.Context, sub run.Submission, stacks []addrs.StackRef) (stackgroup.Spec, error) {
 	command := sub.Command
 	if command == runlog.CommandPlan {
 		command = sub.Of
 	}
-	denied := func(stack runlog.StackRef) bool {
+	denied := func(stack addrs.StackRef) bool {
 		_, no := a.policy.ruleFor(Ask{Who: a.uploadKey.who, Command: command, Stack: stack, Own: a.admitter.Account})
 		return no != nil
 	}
@@ -92,7 +93,7 @@ func (a *uploadAdmission) impliedPreview(ctx context.Context, sub run.Submission
 	e := a.admitter.Engine
 	all, err := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}.Read(ctx)
 	for _, g := range all.Sorted() {
-		outside := func(stack runlog.StackRef) bool {
+		outside := func(stack addrs.StackRef) bool {
 			return !slices.ContainsFunc(g.Stacks, func(member stackgroup.Entry) bool { return member.StackRef == stack })
 		}
 		if g.Preview && !slices.ContainsFunc(stacks, outside) {

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -117,7 +118,7 @@ func (a *uploadAdmission) listStacks(ctx context.Context) (list stacklist.List, 
 	if err != nil {
 		return list, err
 	}
-	visible := slices.DeleteFunc(all, func(at runlog.StateAddress) bool {
+	visible := slices.DeleteFunc(all, func(at addrs.StateAddress) bool {
 		outermost := at.Named(state.OutermostStack(at.Name)).StackRef
 		return !a.policy.covers(Ask{Who: a.uploadKey.who, Stack: outermost, Own: a.admitter.Account})
 	})

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // These checks enforce AWS's rules for the names of stacks
@@ -21,7 +21,7 @@ var (
 )
 
 // whyInvalid returns the reason why a stack's name, account or region is invalid, or "".
-func whyInvalid(s runlog.StackRef) string {
+func whyInvalid(s addrs.StackRef) string {
 	switch {
 	case !state.ValidStackName(s.Name):
 		return "that is not a valid stack name"

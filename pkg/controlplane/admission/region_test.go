@@ -3,7 +3,7 @@ package admission
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func TestTheRegionsOfARuleAreReadInAnyLetterCase(t *testing.T) {
@@ -12,7 +12,7 @@ func TestTheRegionsOfARuleAreReadInAnyLetterCase(t *testing.T) {
 		t.Fatal(err)
 	}
 	for region, want := range map[string]bool{"eu-west-1": true, "us-east-1": false} {
-		if got := p.Rules[0].allowsRegion(Ask{Stack: runlog.StackRef{Region: region}}); got != want {
+		if got := p.Rules[0].allowsRegion(Ask{Stack: addrs.StackRef{Region: region}}); got != want {
 			t.Errorf("%s is allowed: %v, want %v", region, got, want)
 		}
 	}

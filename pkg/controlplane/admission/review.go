@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -48,7 +49,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	}
 	var stale diag.Diagnostics
 	var frozen *freeze.Match
-	var mine, completed []runlog.StackRef
+	var mine, completed []addrs.StackRef
 	asked, err := approval.Update(ctx, engine.Objects, engine.Clock, sub.Run, func(asked approval.Request) (_ []runlog.Review, err error) {
 		if mine, completed, err = a.reviewable(req, asked); err != nil {
 			return nil, err
@@ -60,7 +61,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		review := runlog.Review{
 			Approved: decision.Verdict == approval.Approve, Principal: a.uploadKey.who.Principal, Name: clip(sub.Caller),
 			PrincipalARN: a.policy.arnOf(a.uploadKey.who.Principal), At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
-			Stacks: slices.DeleteFunc(asked.Unreviewed(), func(s runlog.StackRef) bool { return !slices.Contains(mine, s) }),
+			Stacks: slices.DeleteFunc(asked.Unreviewed(), func(s addrs.StackRef) bool { return !slices.Contains(mine, s) }),
 		}
 		repeated := func(r runlog.Review) bool { return r.Principal == review.Principal && r.Approved == review.Approved }
 		switch {
@@ -86,7 +87,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 				"Read the plan again, and then decide.")
 		}
 		if review.Approved {
-			review.Stacks = slices.DeleteFunc(review.Stacks, func(s runlog.StackRef) bool { return !slices.Contains(completed, s) })
+			review.Stacks = slices.DeleteFunc(review.Stacks, func(s addrs.StackRef) bool { return !slices.Contains(completed, s) })
 		}
 		return []runlog.Review{review}, nil
 	})
@@ -110,13 +111,13 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 
 // digestOf returns a hash that identifies the planned changes shown to a reviewer. It hashes only the run ID and the stacks that the
 // reviewer may see. That is enough, because a run's planned changes are never modified once they are stored.
-func digestOf(runID string, stacks []runlog.StackRef) string {
+func digestOf(runID string, stacks []addrs.StackRef) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", runID, stacks)))
 }
 
 // reviewable returns the stacks that the caller may review. It uses the current policy, so that an approver who has been removed from the
 // policy can't approve runs that were already waiting. completed has those that need nobody else after this caller.
-func (a *uploadAdmission) reviewable(req request.Request, asked approval.Request) (mine, completed []runlog.StackRef, err error) {
+func (a *uploadAdmission) reviewable(req request.Request, asked approval.Request) (mine, completed []addrs.StackRef, err error) {
 	from, _ := parseUploadKey(req.From) // an error can be ignored, because an invalid key yields a caller that no rule matches
 	me := a.uploadKey.who.Principal
 	why := "it needs no approval"

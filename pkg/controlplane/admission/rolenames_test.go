@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -17,7 +18,7 @@ func TestARoleNameAppliesOnlyToListedAccounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	for account, allowed := range map[string]bool{"111111111111": true, "222222222222": true, "333333333333": false} {
-		role, refusal := p.Decide(Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Account: account, Name: "web"}, Own: account})
+		role, refusal := p.Decide(Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: addrs.StackRef{Account: account, Name: "web"}, Own: account})
 		want := acting.Role{ARN: "arn:aws:iam::" + account + ":role/team/deploy", ExternalID: "made-up"}
 		if (refusal == nil) != allowed || allowed && *role != want {
 			t.Errorf("account %s gets %v, %v; want it allowed: %t", account, role, refusal, allowed)

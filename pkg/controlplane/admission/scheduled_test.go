@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -15,7 +16,7 @@ func TestATaskNeedsARuleThatNamesIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	web := runlog.StackRef{Account: own, Region: "eu-west-1", Name: "web"}
+	web := addrs.StackRef{Account: own, Region: "eu-west-1", Name: "web"}
 	for _, command := range append(run.TaskCommands(), runlog.CommandDestroy) {
 		for _, force := range []bool{false, true} {
 			_, no := p.Decide(Ask{Who: Who{Principal: "ann"}, Command: command, Of: runlog.CommandDeploy, Stack: web, Own: own, Options: request.Options{Force: force}})
@@ -27,7 +28,7 @@ func TestATaskNeedsARuleThatNamesIt(t *testing.T) {
 	if got, ok := p.Scheduled(web, own); !ok || got.ARN != role {
 		t.Errorf("the schedule looks under %v", got)
 	}
-	if _, ok := p.Scheduled(runlog.StackRef{Account: own, Name: "other"}, own); ok {
+	if _, ok := p.Scheduled(addrs.StackRef{Account: own, Name: "other"}, own); ok {
 		t.Error("the schedule looks at a stack that no rule is for")
 	}
 }

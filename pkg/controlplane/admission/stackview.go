@@ -6,7 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
 
@@ -29,7 +29,7 @@ func (a *uploadAdmission) viewStacks(ctx context.Context, q stackview.Query) (st
 
 // rights returns what the caller may see of a stack in the web console. The caller sees names if any rule of the admission policy matches
 // both the caller and the stack. The caller also sees property and output values if the policy lets it run `slipway state pull`.
-func (a *uploadAdmission) rights(stack runlog.StackRef) stackview.Rights {
+func (a *uploadAdmission) rights(stack addrs.StackRef) stackview.Rights {
 	ask := Ask{Who: a.uploadKey.who, Command: tasks.StatePull, Stack: stack, Own: a.admitter.Account}
 	rights := stackview.Rights{Names: a.policy.covers(ask)}
 	if rights.Names {

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -249,7 +250,7 @@ func (d destination) hasMovedIn(ctx context.Context, digest string) (bool, error
 }
 
 // user identifies a stack in the notes of what it has accepted. What a preview has accepted does not count for a later stack of its name.
-func (d destination) user(stack runlog.StackRef) string {
+func (d destination) user(stack addrs.StackRef) string {
 	if d.req.Options.Group.Preview {
 		return stack.String() + " in a preview"
 	}

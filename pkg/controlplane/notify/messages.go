@@ -49,7 +49,7 @@ func foundDrift(e runlog.Event) bool {
 }
 
 // awaitingReview returns the stacks that still need an approval. asked is zero if the request could not be read.
-func awaitingReview(e runlog.Event, asked approval.Request) []runlog.StackRef {
+func awaitingReview(e runlog.Event, asked approval.Request) []addrs.StackRef {
 	if stacks := asked.Unreviewed(); len(stacks) > 0 {
 		return stacks
 	}
@@ -64,10 +64,10 @@ func (n *Notifier) approvalMessage(e runlog.Event, asked approval.Request) messa
 }
 
 // planLines returns the counts and the risks of the plans of some stacks.
-func planLines(asked approval.Request, stacks []runlog.StackRef) []string {
+func planLines(asked approval.Request, stacks []addrs.StackRef) []string {
 	among := collections.Set(stacks)
 	plans := slices.DeleteFunc(slices.Clone(asked.Plans), func(v plan.StackView) bool {
-		return !among[runlog.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)}]
+		return !among[addrs.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)}]
 	})
 	if len(plans) == 0 {
 		return nil
@@ -219,7 +219,7 @@ func (n *Notifier) compose(subject string, lines []string, purpose, command stri
 }
 
 // titleOf returns a phrase such as "deploy of web and 2 more".
-func titleOf(e runlog.Event, stacks []runlog.StackRef) string {
+func titleOf(e runlog.Event, stacks []addrs.StackRef) string {
 	command := audit.CommandName(e.Command, e.Audit)
 	if audit.Revert(e.Audit) != "" {
 		command = "revert"
@@ -234,18 +234,18 @@ func titleOf(e runlog.Event, stacks []runlog.StackRef) string {
 	}
 }
 
-func stacksOf(e runlog.Event) []runlog.StackRef {
+func stacksOf(e runlog.Event) []addrs.StackRef {
 	if e.Stack != "" {
-		return []runlog.StackRef{{Account: e.Account, Region: e.Region, Name: e.Stack}}
+		return []addrs.StackRef{{Account: e.Account, Region: e.Region, Name: e.Stack}}
 	}
 	if e.Audit == nil {
 		return nil
 	}
-	return collections.Map(e.Audit.Stacks, func(s runlog.AuditedStack) runlog.StackRef { return s.StackRef })
+	return collections.Map(e.Audit.Stacks, func(s runlog.AuditedStack) addrs.StackRef { return s.StackRef })
 }
 
 // describe returns the lines that say who has requested what.
-func describe(e runlog.Event, stacks []runlog.StackRef) []string {
+func describe(e runlog.Event, stacks []addrs.StackRef) []string {
 	lines := append([]string{"Command: " + audit.CommandName(e.Command, e.Audit)}, stackLines(stacks)...)
 	a := e.Audit
 	if a == nil {
@@ -275,8 +275,8 @@ func withName(principal, name string) string {
 	return fmt.Sprintf("%s (%q)", principal, name)
 }
 
-func stackLines(stacks []runlog.StackRef) []string {
-	return shorten(collections.Map(stacks, func(s runlog.StackRef) string {
+func stackLines(stacks []addrs.StackRef) []string {
+	return shorten(collections.Map(stacks, func(s addrs.StackRef) string {
 		return fmt.Sprintf("Stack: %s in account %s, %s", s.Name, s.Account, s.Region)
 	}))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -36,9 +37,9 @@ func (w *world) wantMessage(t *testing.T, detailType, subject string, lines ...s
 
 func TestAnApproverGetsTheCountsTheRisksAndTheEarlierApprovals(t *testing.T) {
 	w := newWorld()
-	idle := runlog.StackRef{Account: web.Account, Region: web.Region, Name: "idle"}
+	idle := addrs.StackRef{Account: web.Account, Region: web.Region, Name: "idle"}
 	_, err := approval.Create(t.Context(), w.objects, "r1", approval.Request{
-		Stacks: []runlog.StackRef{web},
+		Stacks: []addrs.StackRef{web},
 		Plans: []plan.StackView{
 			{Stack: idle.Name, Account: web.Account, Region: web.Region, Changes: []diff.Change{{LogicalID: "Topic", Action: diff.ActionUpdate}}},
 			{Stack: web.Name, Account: web.Account, Region: web.Region, Broadened: make([]diff.Broadening, 2), Changes: []diff.Change{

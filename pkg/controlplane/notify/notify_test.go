@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -36,7 +37,7 @@ type world struct {
 	rejections int
 }
 
-var web = runlog.StackRef{Account: "444455556666", Region: "eu-west-1", Name: "web"}
+var web = addrs.StackRef{Account: "444455556666", Region: "eu-west-1", Name: "web"}
 
 func newWorld() *world {
 	w := &world{clock: clocktest.NewFake(time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)), objects: &memory.Objects{}}
@@ -167,7 +168,7 @@ func TestWhichFailuresArePublished(t *testing.T) {
 
 func TestAMessageKeepsToTheLimitsOfSNS(t *testing.T) {
 	w := newWorld()
-	stacks := slices.Repeat([]runlog.AuditedStack{{StackRef: runlog.StackRef{Name: "é\n" + strings.Repeat("x", 126)}}}, 5000)
+	stacks := slices.Repeat([]runlog.AuditedStack{{StackRef: addrs.StackRef{Name: "é\n" + strings.Repeat("x", 126)}}}, 5000)
 	w.RunEvents(t.Context(), []runlog.Event{w.event(runlog.ApprovalRequested, "", runlog.Audit{Stacks: stacks})})
 	m := w.messages[0]
 	if !regexp.MustCompile(`^[ -~]{1,85}needs approval$`).MatchString(m.Subject) || len(m.Text) > 10_000 || !strings.Contains(m.Text, "and 4981 more") {
@@ -215,7 +216,7 @@ func TestAFailedSendIsRepeatedWhileTheRunWaits(t *testing.T) {
 func TestPreviewsAndRolloutsAreAnnouncedUntilTheyExpire(t *testing.T) {
 	w := newWorld()
 	ctx := t.Context()
-	preview := schedule.Expiring{Preview: "pr-7", Expires: w.clock.Now().Add(time.Hour), Stacks: []runlog.StackRef{web}}
+	preview := schedule.Expiring{Preview: "pr-7", Expires: w.clock.Now().Add(time.Hour), Stacks: []addrs.StackRef{web}}
 	w.busDown, w.topicDown = true, true
 	if w.PreviewExpiring(ctx, preview) == nil {
 		t.Error("the preview counts as announced without its event")

@@ -9,8 +9,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // The kinds of message. Users' filter policies and rules have these values.
@@ -43,11 +43,11 @@ type attributes struct {
 }
 
 // about returns the attributes of a message. A nested stack counts as its outermost stack, as in the admission policy.
-func about(kind string, stacks []runlog.StackRef) attributes {
+func about(kind string, stacks []addrs.StackRef) attributes {
 	return attributes{
 		Kind:     kind,
-		Accounts: distinct(collections.Map(stacks, func(s runlog.StackRef) string { return s.Account })),
-		Stacks:   distinct(collections.Map(stacks, func(s runlog.StackRef) string { return state.OutermostStack(s.Name) })),
+		Accounts: distinct(collections.Map(stacks, func(s addrs.StackRef) string { return s.Account })),
+		Stacks:   distinct(collections.Map(stacks, func(s addrs.StackRef) string { return state.OutermostStack(s.Name) })),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -61,7 +62,7 @@ func matches(pattern, value any) bool {
 func (w *world) sendEachKind(t *testing.T, stack string) []string {
 	t.Helper()
 	ctx := t.Context()
-	stacks := []runlog.StackRef{{Account: web.Account, Region: web.Region, Name: stack}}
+	stacks := []addrs.StackRef{{Account: web.Account, Region: web.Region, Name: stack}}
 	by := &runlog.Audit{Principal: "schedule", Name: "\"a\"\n``` <!channel>", Stacks: []runlog.AuditedStack{{StackRef: stacks[0]}}}
 	w.RunEvents(ctx, []runlog.Event{
 		{Type: runlog.RunStarted, Command: runlog.CommandDeploy, Audit: by},
@@ -154,9 +155,9 @@ func TestAttributesAndChatMessagesKeepToTheirLimits(t *testing.T) {
 	if got := (attributes{}).forSNS(); len(got) != 0 {
 		t.Errorf("a stored message of release 0.6.0 has the attributes %v", got)
 	}
-	var stacks []runlog.StackRef
+	var stacks []addrs.StackRef
 	for i := range 5000 {
-		stacks = append(stacks, runlog.StackRef{Name: fmt.Sprintf("%0128d", i)})
+		stacks = append(stacks, addrs.StackRef{Name: fmt.Sprintf("%0128d", i)})
 	}
 	a := about(kindFailure, stacks)
 	if got := a.forSNS(); len(got) != 2 || len(*got["stacks"].StringValue) > maxAttribute+2 || len(a.Stacks) < 500 {

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -21,7 +21,7 @@ const maxNamedOwners = 3
 
 // Undeployed warns of each pattern of a freeze or of a rule with an approval that matches no deployed stack. It also warns of a freeze
 // whose lists each match a deployed stack, but never the same one. It calls list only if the policy has such patterns.
-func Undeployed(p admission.Policy, now time.Time, list func() ([]runlog.StackRef, error)) diag.Diagnostics {
+func Undeployed(p admission.Policy, now time.Time, list func() ([]addrs.StackRef, error)) diag.Diagnostics {
 	patterns := guardPatterns(p, now)
 	if len(patterns) == 0 {
 		return nil
@@ -53,7 +53,7 @@ func Undeployed(p admission.Policy, now time.Time, list func() ([]runlog.StackRe
 	for i, f := range p.Freezes {
 		name := freezeName(i)
 		explained := slices.Contains(warned, name) || !canFreeze(f)
-		covered := func(s runlog.StackRef) bool { return freeze.Covers(f, s) }
+		covered := func(s addrs.StackRef) bool { return freeze.Covers(f, s) }
 		if !explained && !hasEnded(f, now) && len(deployed) > 0 && !slices.ContainsFunc(deployed, covered) {
 			found = append(found, warning("pattern_matches_no_stack", name+" matches no deployed stack",
 				"a stack is frozen only if its account, its region and its name all match", `Correct its "accounts", "regions" or "stacks".`))

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // selector is one of the three lists with which a rule or a freeze selects stacks.
@@ -20,24 +19,24 @@ type selector struct {
 	form, formInWords string
 	// repair removes the usual mistakes from a pattern.
 	repair func(pattern string) string
-	value  func(runlog.StackRef) string
+	value  func(addrs.StackRef) string
 }
 
 var (
 	byName = selector{
 		key: "stacks", noun: "stack name", form: `[A-Za-z][-A-Za-z0-9]*`, repair: repairName,
 		formInWords: "the policy matches stack names, which begin with a letter and have only letters, digits and hyphens",
-		value:       func(s runlog.StackRef) string { return state.OutermostStack(s.Name) },
+		value:       func(s addrs.StackRef) string { return state.OutermostStack(s.Name) },
 	}
 	byAccount = selector{
 		key: "accounts", noun: "account ID", form: `[0-9]{12}`, repair: repairAccount,
 		formInWords: "an account ID has 12 digits",
-		value:       func(s runlog.StackRef) string { return s.Account },
+		value:       func(s addrs.StackRef) string { return s.Account },
 	}
 	byRegion = selector{
 		key: "regions", noun: "region", form: `[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}`, repair: repairRegion,
 		formInWords: "a region has a name such as eu-west-1",
-		value:       func(s runlog.StackRef) string { return s.Region },
+		value:       func(s addrs.StackRef) string { return s.Region },
 	}
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const wideRule = `{"principals": ["*"], "stacks": ["*"], "accounts": ["*"]}`
@@ -147,8 +147,8 @@ func TestAGlobMeetsAnExpressionIfSomeTextMatchesBoth(t *testing.T) {
 }
 
 func TestPatternsAreComparedWithTheDeployedStacks(t *testing.T) {
-	deployed := func() ([]runlog.StackRef, error) {
-		return []runlog.StackRef{
+	deployed := func() ([]addrs.StackRef, error) {
+		return []addrs.StackRef{
 			{Account: "444455556666", Region: "eu-west-1", Name: "Prod-Api"},
 			{Account: "444455556666", Region: "eu-west-1", Name: "Prod-Api~Inner"},
 			{Account: own, Region: "us-east-1", Name: "Dev-Api"},
@@ -194,7 +194,7 @@ func TestPatternsAreComparedWithTheDeployedStacks(t *testing.T) {
 }
 
 func TestStacksThatCannotBeListedAreOnlyAWarning(t *testing.T) {
-	denied := func() ([]runlog.StackRef, error) { return nil, errors.New("AccessDenied") }
+	denied := func() ([]addrs.StackRef, error) { return nil, errors.New("AccessDenied") }
 
 	if got := codesOf(Undeployed(parsed(t, withFreeze(`"stacks": ["web"]`)), today, denied)); got != "patterns_unchecked" {
 		t.Errorf("got %q, want patterns_unchecked", got)

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -99,7 +100,7 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 	case spec.QueryLatest:
 		response, err = d.Engine.Latest(ctx, grant.Covers)
 	case spec.QueryPlans:
-		response, err = d.Engine.Plans(ctx, m.Rollout, func(stack runlog.StackRef) bool {
+		response, err = d.Engine.Plans(ctx, m.Rollout, func(stack addrs.StackRef) bool {
 			return grant.Stack(admission.Ask{Command: admission.CommandApprove, Stack: stack}) == nil ||
 				grant.Stack(admission.Ask{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Stack: stack}) == nil
 		})
@@ -155,7 +156,7 @@ func (d Admitter) authorize(ctx context.Context, grant *admission.Grant, id stri
 	}
 	targets := o.Targets()
 	if len(targets) == 0 {
-		targets = []spec.Target{{Place: runlog.StackRef{Name: "*", Account: o.Origin.Account, Region: o.Origin.Region}}}
+		targets = []spec.Target{{Place: addrs.StackRef{Name: "*", Account: o.Origin.Account, Region: o.Origin.Region}}}
 	}
 	for _, t := range targets {
 		ask.Stack = t.Place

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -129,7 +130,7 @@ func (r *round) remaining(ctx context.Context, e *run.Engine, own string) ([]req
 
 // position returns the sort key that decides when a stack is checked for drift. The order interleaves the accounts, so that concurrent
 // checks seldom share an API quota.
-func position(stack runlog.StackRef) string {
+func position(stack addrs.StackRef) string {
 	return fmt.Sprintf("%08x %s", crc32.ChecksumIEEE([]byte(stack.String())), stack)
 }
 

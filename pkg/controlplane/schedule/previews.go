@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -33,9 +34,9 @@ const (
 
 // Expiring is the payload of the event that announces that a preview will expire soon.
 type Expiring struct {
-	Preview string            `json:"preview"`
-	Expires time.Time         `json:"expires"`
-	Stacks  []runlog.StackRef `json:"stacks"`
+	Preview string           `json:"preview"`
+	Expires time.Time        `json:"expires"`
+	Stacks  []addrs.StackRef `json:"stacks"`
 }
 
 // Previews destroys expired previews (temporary groups of stacks) that were deployed through a control plane.
@@ -79,7 +80,7 @@ func (p Previews) index() stackgroup.Index {
 func (p Previews) advance(ctx context.Context, g stackgroup.Group) (string, error) {
 	now := p.Engine.Clock.Now().UTC()
 	if !g.Cleanup.Announced && g.Expires.Sub(now) <= min(g.Expires.Sub(g.Deployed)/4, maxNotice) {
-		stacks := collections.Map(g.Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef })
+		stacks := collections.Map(g.Stacks, func(e stackgroup.Entry) addrs.StackRef { return e.StackRef })
 		if err := p.Announce(ctx, Expiring{Preview: g.Name, Expires: g.Expires, Stacks: stacks}); err != nil {
 			return "", fmt.Errorf("announcing its expiry: %w", err)
 		}

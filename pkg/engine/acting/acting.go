@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Role is the IAM role under which the engine calls AWS for a stack. In a control plane the admission policy chooses it, not the caller.
@@ -23,8 +23,8 @@ type Role struct {
 type Acting struct {
 	Role  Role // the zero value means the credentials of the process
 	RunID string
-	Stack runlog.StackRef
-	// AccountPrefix is copied from the stack's runlog.StateAddress. Nested stacks inherit it.
+	Stack addrs.StackRef
+	// AccountPrefix is copied from the stack's addrs.StateAddress. Nested stacks inherit it.
 	AccountPrefix bool
 }
 

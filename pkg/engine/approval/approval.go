@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -31,8 +32,8 @@ const MaxComment = 1000
 type Request struct {
 	// Stacks lists the stacks that need approval. It is empty if the control plane's policy requires approval for none of the planned
 	// changes.
-	Stacks  []runlog.StackRef `json:"stacks"`
-	Expires time.Time         `json:"expires"`
+	Stacks  []addrs.StackRef `json:"stacks"`
+	Expires time.Time        `json:"expires"`
 	// Plans holds the plans of a deploy, destroy or rollback, with secrets redacted.
 	Plans []plan.StackView `json:"plans,omitempty"`
 	// Warnings are those that the requester got with the plans. A reviewer's copy also warns of each state that has changed since.
@@ -79,8 +80,8 @@ func (r Request) Rejection() *runlog.Review {
 }
 
 // Unreviewed returns the stacks that need approval and that nobody has reviewed yet.
-func (r Request) Unreviewed() []runlog.StackRef {
-	return slices.DeleteFunc(slices.Clone(r.Stacks), func(s runlog.StackRef) bool {
+func (r Request) Unreviewed() []addrs.StackRef {
+	return slices.DeleteFunc(slices.Clone(r.Stacks), func(s addrs.StackRef) bool {
 		return slices.ContainsFunc(r.Reviews, func(v runlog.Review) bool { return slices.Contains(v.Stacks, s) })
 	})
 }

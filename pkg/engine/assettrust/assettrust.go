@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Judge decides whether stacks may use what is at the destinations of their assets. Implementations must be safe for concurrent use.
@@ -43,7 +43,7 @@ type Case struct {
 	// InUse reports whether the stack already uses an object key or image tag, or returns to a version that has used it.
 	InUse func(name string) (bool, error)
 	// MovedFrom returns the stack from which a resource with an object key or image tag has just moved in, or nil. It may be nil itself.
-	MovedFrom func(name string) (*runlog.StackRef, error)
+	MovedFrom func(name string) (*addrs.StackRef, error)
 	// Digest is set if the content has already been read. It is then judged in place of what is stored now.
 	Digest string
 }

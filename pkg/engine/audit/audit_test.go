@@ -8,12 +8,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestSearchFindsRecordsAcrossMonthsNewestFirst(t *testing.T) {
 	objects, now := &memory.Objects{}, time.Date(2027, 3, 31, 12, 0, 0, 0, time.UTC)
-	web := runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "web"}
+	web := addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "web"}
 	for days, a := range map[int]runlog.Audit{
 		1:   {Principal: "AROADEV:ann", Commit: "abc1234", Stacks: []runlog.AuditedStack{{StackRef: web, Role: "arn:aws:iam::111122223333:role/prod"}}},
 		35:  {Name: "bob@laptop", Options: []string{"removeProtection"}, Reviews: []runlog.Review{{Principal: "AIDAOLIVIA"}}},
@@ -39,8 +40,8 @@ func TestSearchFindsRecordsAcrossMonthsNewestFirst(t *testing.T) {
 		{audit.Filter{ApprovedBy: "olivia"}, "400"},
 		{audit.Filter{Commit: "ABC"}, "1"},
 		{audit.Filter{Assembly: "00"}, ""},
-		{audit.Filter{Role: "role/prod", Stack: runlog.StackRef{Name: "web"}}, "1"},
-		{audit.Filter{Stack: runlog.StackRef{Account: "444455556666"}}, ""},
+		{audit.Filter{Role: "role/prod", Stack: addrs.StackRef{Name: "web"}}, "1"},
+		{audit.Filter{Stack: addrs.StackRef{Account: "444455556666"}}, ""},
 		{audit.Filter{Except: []runlog.Command{runlog.CommandDeploy}}, ""},
 	} {
 		found, err := audit.Search(t.Context(), objects, test.filter, now)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -24,11 +25,11 @@ const dryRunOption = "dryRun"
 func IsDryRun(a *runlog.Audit) bool { return a != nil && slices.Contains(a.Options, dryRunOption) }
 
 // Stacks returns the requested stacks of a record, which may be nil.
-func Stacks(a *runlog.Audit) []runlog.StackRef {
+func Stacks(a *runlog.Audit) []addrs.StackRef {
 	if a == nil {
 		return nil
 	}
-	return collections.Map(a.Stacks, func(s runlog.AuditedStack) runlog.StackRef { return s.StackRef })
+	return collections.Map(a.Stacks, func(s runlog.AuditedStack) addrs.StackRef { return s.StackRef })
 }
 
 // WaitsForLock reports whether a record, which may be nil, is of a run with --wait-for-lock.

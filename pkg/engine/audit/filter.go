@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -26,7 +27,7 @@ type Filter struct {
 	Assembly string `json:"assembly,omitempty"`
 	Option   string `json:"option,omitempty"`
 	// Stack selects runs by stack. Only its non-empty fields are compared.
-	Stack runlog.StackRef `json:"stack,omitzero"`
+	Stack addrs.StackRef `json:"stack,omitzero"`
 	// Except lists the commands to leave out.
 	Except []runlog.Command `json:"except,omitempty"`
 	Limit  int              `json:"limit,omitempty"`
@@ -44,13 +45,13 @@ func (f Filter) Matches(h runlog.Header) bool {
 		return r.Approved && (has(r.Principal, f.ApprovedBy) || has(Reviewer(r), f.ApprovedBy) || has(r.Name, f.ApprovedBy))
 	}
 	stack := func(s runlog.AuditedStack) bool {
-		want := runlog.StackRef{Account: cmp.Or(f.Stack.Account, s.Account), Region: cmp.Or(f.Stack.Region, s.Region), Name: cmp.Or(f.Stack.Name, s.Name)}
+		want := addrs.StackRef{Account: cmp.Or(f.Stack.Account, s.Account), Region: cmp.Or(f.Stack.Region, s.Region), Name: cmp.Or(f.Stack.Name, s.Name)}
 		return s.StackRef == want && has(s.Role, f.Role)
 	}
 	return (f.RunID == "" || f.RunID == h.RunID) &&
 		(has(a.Principal, f.By) || has(Requester(a), f.By) || has(a.Name, f.By) || has(a.Credentials, f.By)) &&
 		(f.ApprovedBy == "" || slices.ContainsFunc(a.Reviews, approved)) &&
-		(f.Role == "" && f.Stack == runlog.StackRef{} || slices.ContainsFunc(a.Stacks, stack)) &&
+		(f.Role == "" && f.Stack == addrs.StackRef{} || slices.ContainsFunc(a.Stacks, stack)) &&
 		(f.Option == "" || slices.ContainsFunc(a.Options, func(o string) bool { return strings.EqualFold(o, f.Option) })) &&
 		begins(a.Commit, f.Commit) && begins(a.Assembly, f.Assembly)
 }

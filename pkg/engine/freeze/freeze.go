@@ -17,9 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Freeze is an entry of the admission policy's list "freezes". Its lists have patterns, as those of a rule do.
@@ -77,7 +77,7 @@ func Period(f Freeze) (from, until time.Time) {
 }
 
 // Covers reports whether a freeze selects a stack. A nested stack is frozen with its outermost stack.
-func Covers(f Freeze, stack runlog.StackRef) bool {
+func Covers(f Freeze, stack addrs.StackRef) bool {
 	selects := func(patterns []string, value string) bool {
 		return len(patterns) == 0 || texts.MatchesAny(patterns, value)
 	}
@@ -102,12 +102,12 @@ func (l List) Validate() error {
 // Match is a freeze that is in force, and those stacks of a request that it covers.
 type Match struct {
 	Freeze
-	Frozen []runlog.StackRef
+	Frozen []addrs.StackRef
 }
 
 // Match returns the freeze that keeps a requester from changing any of the stacks, or nil. Of several it returns the one that ends last.
 // requester is an aws:userid or "inbox/NAME".
-func (l List) Match(requester string, stacks []runlog.StackRef, now time.Time) *Match {
+func (l List) Match(requester string, stacks []addrs.StackRef, now time.Time) *Match {
 	var found *Match
 	end := now
 	for _, f := range l {
@@ -116,7 +116,7 @@ func (l List) Match(requester string, stacks []runlog.StackRef, now time.Time) *
 			continue
 		}
 
-		frozen := slices.DeleteFunc(slices.Clone(stacks), func(s runlog.StackRef) bool { return !Covers(f, s) })
+		frozen := slices.DeleteFunc(slices.Clone(stacks), func(s addrs.StackRef) bool { return !Covers(f, s) })
 		if len(frozen) > 0 {
 			found = &Match{Freeze: f, Frozen: frozen}
 			end = until
@@ -129,7 +129,7 @@ func (l List) Match(requester string, stacks []runlog.StackRef, now time.Time) *
 const warningTime = 24 * time.Hour
 
 // next returns the first freeze that will keep a requester from changing any of the stacks, if it begins within warningTime.
-func (l List) next(requester string, stacks []runlog.StackRef, now time.Time) *Match {
+func (l List) next(requester string, stacks []addrs.StackRef, now time.Time) *Match {
 	var found *Match
 	last := now.Add(warningTime)
 	for _, f := range l {
@@ -168,7 +168,7 @@ func (m *Match) Diagnostics(severity diag.Severity, next string) diag.Diagnostic
 }
 
 func (m *Match) names() []string {
-	return collections.SortUnique(collections.Map(m.Frozen, func(s runlog.StackRef) string { return state.OutermostStack(s.Name) }))
+	return collections.SortUnique(collections.Map(m.Frozen, func(s addrs.StackRef) string { return state.OutermostStack(s.Name) }))
 }
 
 func (m *Match) diagnostics(severity diag.Severity, predicate, next string) diag.Diagnostics {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -18,7 +19,7 @@ const (
 
 var (
 	now  = time.Date(2027, 1, 4, 12, 0, 0, 0, time.UTC)
-	prod = runlog.StackRef{Account: "444455556666", Region: "eu-west-1", Name: "web-prod"}
+	prod = addrs.StackRef{Account: "444455556666", Region: "eu-west-1", Name: "web-prod"}
 )
 
 func TestAFreezeMatchesByTimeStackAndRequester(t *testing.T) {
@@ -41,7 +42,7 @@ func TestAFreezeMatchesByTimeStackAndRequester(t *testing.T) {
 		"with exceptions for other users": {Freeze{Until: evening, Except: []string{"AROAOPS:*", "inbox/*"}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := (List{test.freeze}).Match(ann, []runlog.StackRef{prod}, now) != nil; got != test.want {
+			if got := (List{test.freeze}).Match(ann, []addrs.StackRef{prod}, now) != nil; got != test.want {
 				t.Errorf("it matches: %v, want %v", got, test.want)
 			}
 		})
@@ -58,7 +59,7 @@ func TestARefusalNamesTheFreezeThatEndsLast(t *testing.T) {
 	nested := prod
 	nested.Name += "~Inner"
 
-	got := list.Match(ann, []runlog.StackRef{{Name: "web-dev"}, nested}, now).Refusal()[0]
+	got := list.Match(ann, []addrs.StackRef{{Name: "web-dev"}, nested}, now).Refusal()[0]
 	if want := "stack web-prod is frozen until " + evening; got.Summary != want {
 		t.Errorf("the summary is %q, want %q", got.Summary, want)
 	}
@@ -140,7 +141,7 @@ func TestAPlanWarnsOfAFreezeThatBeginsWithinADay(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := ""
-			if m := test.list.next(ann, []runlog.StackRef{prod}, now); m != nil {
+			if m := test.list.next(ann, []addrs.StackRef{prod}, now); m != nil {
 				got = m.From
 			}
 			if got != test.want {

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -47,8 +48,8 @@ func Requester(req request.Request) string {
 }
 
 // Stacks returns the stacks that a request may change, with the pruned ones. The sources of its moves are known once it is planned.
-func Stacks(req request.Request) []runlog.StackRef {
-	return collections.Map(slices.Concat(req.Stacks, req.Moves.Sources), func(s request.Stack) runlog.StackRef { return s.StackRef })
+func Stacks(req request.Request) []addrs.StackRef {
+	return collections.Map(slices.Concat(req.Stacks, req.Moves.Sources), func(s request.Stack) addrs.StackRef { return s.StackRef })
 }
 
 // Find reads the stored admission policy, and returns the freeze that refuses a request now, or nil. It reads nothing for an exempt request.

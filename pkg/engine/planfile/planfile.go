@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Version is the format version of the files that this release writes.
@@ -127,7 +127,7 @@ func (f File) CheckFresh(now []plan.StackView) error {
 		cause := d
 		cause.Stack.Name = ""
 		if d.Kind != plancheck.AddedStack { // Only that cause names the account and the region.
-			cause.Stack = runlog.StackRef{}
+			cause.Stack = addrs.StackRef{}
 		}
 		if same, reported := positions[cause]; reported && d.LogicalID == "" {
 			others[same] = append(others[same], names.Label(d.Stack))

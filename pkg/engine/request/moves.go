@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Moves has what a deploy, its plan or a refactor needs to find the moves that are due, and to recognize an older commit.
@@ -19,7 +19,7 @@ type Moves struct {
 	// App has the app's stacks, if it has entries or Stages. It lists the resources of those that a move may concern.
 	App []moves.Stack `json:"app,omitempty"`
 	// Departed are the stacks that have left the app's group.
-	Departed []runlog.StackRef `json:"departed,omitempty"`
+	Departed []addrs.StackRef `json:"departed,omitempty"`
 	// Links is what release 0.6.0 has stored instead of Entries and App.
 	Links []moves.Link `json:"links,omitempty"`
 	// Group is the group in which the source stacks that have left the app were looked for.
@@ -54,11 +54,11 @@ func (m Moves) HasEntries() bool { return len(m.Entries)+len(m.Links) > 0 }
 func (m Moves) Resolve() *moves.Resolution { return moves.Resolve(m.Entries, m.App, m.Departed) }
 
 // RightsFor returns the policy's decision for an outermost stack.
-func (m Moves) RightsFor(stack runlog.StackRef) MoveRights { return m.Rights[stack.String()] }
+func (m Moves) RightsFor(stack addrs.StackRef) MoveRights { return m.Rights[stack.String()] }
 
 // Denial returns why the caller may not move a resource from one outermost stack to another or within one, or nil. It does not evaluate
 // plan policies.
-func (m Moves) Denial(source, target runlog.StackRef) *diag.Diagnostic {
+func (m Moves) Denial(source, target addrs.StackRef) *diag.Diagnostic {
 	if source == target && m.RightsFor(source).Within {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
@@ -43,9 +44,9 @@ type Request struct {
 	// Stacks are the selected stacks in dependency order. A stack's own run has exactly one.
 	Stacks []Stack `json:"stacks"`
 	// Skipped are the selected stacks that a deploy leaves out, because they have no resources and are not deployed.
-	Skipped []runlog.StackRef `json:"skipped,omitempty"`
+	Skipped []addrs.StackRef `json:"skipped,omitempty"`
 	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
-	App []runlog.StackRef `json:"app,omitempty"`
+	App []addrs.StackRef `json:"app,omitempty"`
 	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.
 	Links []assembly.Link `json:"links,omitempty"`
 	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
@@ -146,9 +147,9 @@ func (r Request) VaultRun() string { return cmp.Or(r.Root, r.RunID) }
 
 // Stack is one stack of a request.
 type Stack struct {
-	runlog.StackRef
+	addrs.StackRef
 	DisplayName string `json:"displayName"`
-	// AccountPrefix is copied from the stack's runlog.StateAddress. Label is "account/region/name" if another stack of the deployment has
+	// AccountPrefix is copied from the stack's addrs.StateAddress. Label is "account/region/name" if another stack of the deployment has
 	// the same name. The engine sets both when the request is submitted.
 	AccountPrefix bool   `json:"accountPrefix,omitempty"`
 	Label         string `json:"label,omitempty"`
@@ -222,8 +223,8 @@ const SummaryUnexpectedState = "another run has changed the stack since this run
 func (s Stack) ID() string { return cmp.Or(s.Label, s.Name) }
 
 // State returns the address of the stack's state.
-func (s Stack) State() runlog.StateAddress {
-	return runlog.StateAddress{StackRef: s.StackRef, AccountPrefix: s.AccountPrefix}
+func (s Stack) State() addrs.StateAddress {
+	return addrs.StateAddress{StackRef: s.StackRef, AccountPrefix: s.AccountPrefix}
 }
 
 // Asset is one asset to publish. The source is a path below the assembly that the publisher can read.

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -39,7 +40,7 @@ func checkSubject(h runlog.Header, upload execution.UploadRef, req request.Reque
 	for _, s := range req.Stacks {
 		selected = append(selected, s.StackRef)
 	}
-	if slices.ContainsFunc(selected, func(s runlog.StackRef) bool { return execution.Name(s.Name, h.Command, h.RunID) == h.Execution }) {
+	if slices.ContainsFunc(selected, func(s addrs.StackRef) bool { return execution.Name(s.Name, h.Command, h.RunID) == h.Execution }) {
 		return nil
 	}
 	return diag.Diagnostics{{

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testwriter"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -52,7 +53,7 @@ func TestAFirstDeployLooksForTheStackInCloudFormation(t *testing.T) {
 			w := newWorld(t)
 			w.engine.CloudFormation = &c.cloudFormation
 			if c.exported {
-				at := runlog.StateAddress{StackRef: stackRef("App")}
+				at := addrs.StateAddress{StackRef: stackRef("App")}
 				if err := testwriter.Of(t, stackstate.New(w.engine.States, nil).Of(at)).MarkExported(t.Context(), id); err != nil {
 					t.Fatal(err)
 				}

@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -176,7 +177,7 @@ func (m *meteredCompany) day(stacks int, version string) (checks []string, delet
 	}
 	pipelines.Wait()
 
-	checked := map[runlog.StackRef]bool{}
+	checked := map[addrs.StackRef]bool{}
 	var last time.Time
 	for _, id := range checks {
 		h := m.outcome(id)

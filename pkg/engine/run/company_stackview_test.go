@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -35,7 +36,7 @@ func TestTheConsoleGetsNamesUnderAnyRuleAndValuesUnderStatePull(t *testing.T) {
 			last = c.children(c.succeeds(c.requestDeploy(admin, "prod", template)).RunID)["prod"].RunID
 		}
 		c.succeeds(c.requestDeploy(admin, "hidden", resources(object{"A": showing(object{"Fn::ImportValue": "prod:note"})})))
-		prod := []runlog.StackRef{stackRef("prod")}
+		prod := []addrs.StackRef{stackRef("prod")}
 		for _, q := range []struct {
 			stackview.Query
 			// name is returned to callers with any rule for the stack. values is true if a response can have values.
@@ -61,7 +62,7 @@ func TestTheConsoleGetsNamesUnderAnyRuleAndValuesUnderStatePull(t *testing.T) {
 		}
 		approver := must(c.as(olivia).Capabilities().Queries.View(c.Context(), stackview.Query{Subject: stackview.List, Stacks: prod}))(c)
 		equal(c, `{"stacks":[],"approves":`+string(encoded(prod))+`}`, string(encoded(approver.List)), "an approver without a rule gets %s")
-		for _, q := range []stackview.Query{{}, {Subject: stackview.Details}, {Subject: stackview.Check, Stacks: make([]runlog.StackRef, stackview.MaxReads+1)}} {
+		for _, q := range []stackview.Query{{}, {Subject: stackview.Details}, {Subject: stackview.Check, Stacks: make([]addrs.StackRef, stackview.MaxReads+1)}} {
 			equal(c, true, strings.Contains(c.view(puller, q), "not valid"), "a bad query is refused: %v")
 		}
 	})

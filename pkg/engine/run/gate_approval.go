@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -62,7 +63,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return nil, err
 	}
 	requested := collections.Set(stored.Stacks)
-	if i := slices.IndexFunc(asked.Stacks, func(s runlog.StackRef) bool { return !requested[s] }); i >= 0 {
+	if i := slices.IndexFunc(asked.Stacks, func(s addrs.StackRef) bool { return !requested[s] }); i >= 0 {
 		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
 			"stack "+asked.Stacks[i].Name+" had nothing to do, and now needs an approval").WithCode(codes.StalePlan)))
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -29,7 +30,7 @@ func competes(h runlog.Header, req request.Request) bool {
 
 // plannedDeploy describes a deploy by its stored request.
 func plannedDeploy(h runlog.Header, req request.Request) runstore.PlannedDeploy {
-	stacks := collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef })
+	stacks := collections.Map(req.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef })
 	return runstore.NewPlannedDeploy(h, append(stacks, req.Skipped...))
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -148,7 +149,7 @@ func (e stackRun) recoverPredecessor(ctx context.Context, h runlog.Header) (*ste
 }
 
 // recoverUnlocked recovers that previous run for the run successor. It returns the number of seconds before the recovery can continue, or 0.
-func (e *Engine) recoverUnlocked(ctx context.Context, stack runlog.StackRef, successor string) (wait int, err error) {
+func (e *Engine) recoverUnlocked(ctx context.Context, stack addrs.StackRef, successor string) (wait int, err error) {
 	runID, err := e.Log.Head(ctx, stack)
 	if err != nil || runID == "" || runID == successor {
 		return 0, err

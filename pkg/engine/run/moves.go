@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -131,13 +132,13 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 
 // sourcesOutside returns the stacks that give a resource to a deployment without being one of its own. They get the role of the target.
 func (e deploymentRun) sourcesOutside(ctx context.Context, req request.Request, list []tasks.Move) (sources []request.Stack, _ error) {
-	known := map[runlog.StackRef]request.Stack{}
+	known := map[addrs.StackRef]request.Stack{}
 	for _, s := range req.Stacks {
 		known[s.StackRef] = s
 	}
 	for _, m := range list {
-		stackOf := func(address string) runlog.StackRef {
-			return runlog.StackRef{Account: m.Account, Region: m.Region, Name: moves.Named(address).Address().Stack}
+		stackOf := func(address string) addrs.StackRef {
+			return addrs.StackRef{Account: m.Account, Region: m.Region, Name: moves.Named(address).Address().Stack}
 		}
 		ref := stackOf(m.From)
 		if _, has := known[ref]; has {
@@ -164,9 +165,9 @@ func withMoved(stacks []request.Stack, moved map[string]request.Moved) []request
 
 // demandApprovals gives the stacks of moves the approvals that the admission policy demands for a move. They apply to every plan.
 func demandApprovals(req *request.Request, made []planner.Move) {
-	moving := map[runlog.StackRef]bool{}
+	moving := map[addrs.StackRef]bool{}
 	for _, m := range made {
-		for _, ref := range []runlog.StackRef{m.Source(), m.Target()} {
+		for _, ref := range []addrs.StackRef{m.Source(), m.Target()} {
 			ref.Name = state.OutermostStack(ref.Name)
 			moving[ref] = true
 		}
@@ -182,11 +183,11 @@ func demandApprovals(req *request.Request, made []planner.Move) {
 
 // recordEntries stores what a deployment's app shows about the entries of its stacks, such as that it has both addresses of one.
 func (e deploymentRun) recordEntries(ctx context.Context, due dueMoves) error {
-	reuses := map[runlog.StackRef][]moves.Reuse{}
+	reuses := map[addrs.StackRef][]moves.Reuse{}
 	for _, l := range due.reuses {
 		reuses[l.Source()] = append(reuses[l.Source()], l.Reuse())
 	}
-	uses := map[runlog.StackRef][]moves.Use{}
+	uses := map[addrs.StackRef][]moves.Use{}
 	for _, u := range due.uses {
 		uses[u.Stack] = append(uses[u.Stack], u)
 	}

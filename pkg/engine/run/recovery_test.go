@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -311,7 +312,7 @@ func TestARunWithoutItsLockIsRecoveredWhereItsStateHasMoved(t *testing.T) {
 	// A run of the bucket's own account moves the stack, and saves its own under the same keys.
 	// Its list of open runs lags, so it does not see the run.
 	w.engine.States.Account, w.states.Account, w.strays = own, own, true
-	ref := runlog.StackRef{Account: own, Region: region, Name: "App"}
+	ref := addrs.StackRef{Account: own, Region: region, Name: "App"}
 	lagging := &memory.RunLog{}
 	h := must(lagging.CreateRun(t.Context(), runlog.Header{RunID: "mover", Stack: ref, Owner: state.Owner("me", "mover")}))(t)
 	must(w.states.Acquire(t.Context(), "App", region, h.Owner, "deploy"))(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -62,7 +63,7 @@ func (e stackRun) claim(ctx context.Context, h runlog.Header, req request.Reques
 	if err != nil {
 		return nil, 0, err
 	}
-	together := collections.Map(stacks, func(s request.Stack) runlog.StackRef { return s.StackRef })
+	together := collections.Map(stacks, func(s request.Stack) addrs.StackRef { return s.StackRef })
 	for h.Stack.Name != state.OutermostStack(h.Stack.Name) && h.Parent != h.Root {
 		if h, err = e.runs().Header(ctx, h.Parent); err != nil {
 			return nil, 0, err

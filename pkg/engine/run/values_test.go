@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -323,7 +323,7 @@ func TestAReadThatIsAddressedByAPlaceholderProvesNothing(t *testing.T) {
 	for name, want := range map[string]provider.Kind{
 		nameReference: provider.KindNotFound, dbReference: provider.KindUnsupported, secret.Mask: provider.KindUnsupported,
 	} {
-		_, err := reader.Read(t.Context(), runlog.StackRef{}, gone(name), provider.Request{})
+		_, err := reader.Read(t.Context(), addrs.StackRef{}, gone(name), provider.Request{})
 		same(w, "the result of a read by "+name, want, provider.KindOf(err))
 	}
 }

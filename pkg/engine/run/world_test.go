@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -190,8 +191,8 @@ func (w *world) submit(o order) *machine {
 	return w.start(h.Execution, id)
 }
 
-func stackRef(name string) runlog.StackRef {
-	return runlog.StackRef{Account: account, Region: region, Name: name}
+func stackRef(name string) addrs.StackRef {
+	return addrs.StackRef{Account: account, Region: region, Name: name}
 }
 
 // deploy runs a deploy of the stack "App" to its end.

@@ -9,11 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxNamed limits the resources that a message names.
@@ -29,7 +29,7 @@ type Resource struct {
 
 // Resources returns the resources of the stack whose state is rec, which may be nil. It reads each nested stack, and returns that stack's
 // resources in its place.
-func Resources(ctx context.Context, states stackstate.Bucket, ref runlog.StackRef, rec *state.Record) ([]Resource, error) {
+func Resources(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef, rec *state.Record) ([]Resource, error) {
 	if rec == nil {
 		return nil, nil
 	}
@@ -54,7 +54,7 @@ func Resources(ctx context.Context, states stackstate.Bucket, ref runlog.StackRe
 	return list, nil
 }
 
-func readResources(ctx context.Context, states stackstate.Bucket, ref runlog.StackRef) ([]Resource, error) {
+func readResources(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef) ([]Resource, error) {
 	files, err := states.Find(ctx, ref)
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ type Data struct {
 }
 
 // ReadData reads the stateful resources of a stack and its nested stacks. After an error they are not known.
-func ReadData(ctx context.Context, states stackstate.Bucket, ref runlog.StackRef) Data {
+func ReadData(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef) Data {
 	list, err := readResources(ctx, states, ref)
 	if err != nil {
 		return Data{}

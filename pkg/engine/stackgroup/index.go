@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Group describes one group of stacks in the Index file.
@@ -41,7 +41,7 @@ type Group struct {
 
 // Entry describes one stack in the index, which is the file that lists all groups of stacks.
 type Entry struct {
-	runlog.StackRef
+	addrs.StackRef
 	// DependsOn lists the stacks that this stack depends on in the CDK app (copied from Part.DependsOn). It determines the order in which
 	// stacks are destroyed when the app is not available.
 	DependsOn []string `json:"dependsOn,omitempty"`
@@ -150,20 +150,20 @@ func (all Groups) Join(j Joining) {
 }
 
 // JoinLike adds a stack to a group with the role of one of its members, and leaves the group's expiry as it is.
-func (all Groups) JoinLike(name string, stack, member runlog.StackRef) {
+func (all Groups) JoinLike(name string, stack, member addrs.StackRef) {
 	g := all[name]
 	joining := Entry{StackRef: stack}
 	if i := slices.IndexFunc(g.Stacks, func(e Entry) bool { return e.StackRef == member }); i >= 0 {
 		joining.Role = g.Stacks[i].Role
 	}
-	if at, found := slices.BinarySearchFunc(g.Stacks, stack, func(e Entry, ref runlog.StackRef) int { return Compare(e.StackRef, ref) }); !found {
+	if at, found := slices.BinarySearchFunc(g.Stacks, stack, func(e Entry, ref addrs.StackRef) int { return Compare(e.StackRef, ref) }); !found {
 		g.Stacks = slices.Insert(g.Stacks, at, joining)
 	}
 	all[name] = g
 }
 
 // Remove takes a stack out of a group. Removing the last stack deletes the group.
-func (all Groups) Remove(name string, stack runlog.StackRef) {
+func (all Groups) Remove(name string, stack addrs.StackRef) {
 	g := all[name]
 	g.Stacks = slices.DeleteFunc(g.Stacks, func(e Entry) bool { return e.StackRef == stack })
 	all[name] = g

@@ -135,7 +135,7 @@ type Status struct {
 }
 
 // NothingInCommon is the refusal of a prune that looks like the deploy of another app, or of another variant.
-func NothingInCommon(group string, ref runlog.StackRef, data Data) diag.Diagnostic {
+func NothingInCommon(group string, ref addrs.StackRef, data Data) diag.Diagnostic {
 	stack := ref.Name
 	return diag.Diagnostic{
 		Severity: diag.Error, Code: "prune_refused",

@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // concurrentReads is how many stacks are read at once.
@@ -26,7 +26,7 @@ type Stored struct {
 }
 
 // Inspect finds out which group and which CDK app each stack belongs to. It reads the stack's state and the metadata file next to it.
-func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.StackRef) ([]Stored, error) {
+func Inspect(ctx context.Context, states stackstate.Bucket, stacks []addrs.StackRef) ([]Stored, error) {
 	found := make([]Stored, len(stacks))
 	var reads errgroup.Group
 	reads.SetLimit(concurrentReads)
@@ -56,7 +56,7 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 // left the group. It includes a stack that has no state, because the stack's first deploy may have been interrupted. Destroying such a
 // stack cleans up after that deploy and removes the stack from the group.
 func (x Index) Members(ctx context.Context, g Group) ([]Entry, error) {
-	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) runlog.StackRef { return e.StackRef }))
+	found, err := Inspect(ctx, x.States, collections.Map(g.Stacks, func(e Entry) addrs.StackRef { return e.StackRef }))
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -19,7 +20,7 @@ import (
 const concurrentSidecars = 32
 
 // keeping has the stacks that keep their assets in the storage of cdk bootstrap, even where Slipway has its own.
-type keeping map[runlog.StackRef]bool
+type keeping map[addrs.StackRef]bool
 
 // prepareWithStorage is prepare for the asset storage that each stack uses.
 func (d Desk) prepareWithStorage(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (request.Request, error) {
@@ -95,9 +96,9 @@ func (d Desk) findKeeping(ctx context.Context, asm *assembly.Assembly, stacks []
 // The move would otherwise change those resources.
 func (k keeping) addHeirs(ctx context.Context, states stackstate.Bucket, req request.Request) error {
 	resolution := req.Moves.Resolve()
-	var heirs []runlog.StackRef
+	var heirs []addrs.StackRef
 	for _, s := range req.Stacks {
-		if len(resolution.Connected([]runlog.StackRef{s.StackRef})) < 2 {
+		if len(resolution.Connected([]addrs.StackRef{s.StackRef})) < 2 {
 			continue
 		}
 		deployed, err := hasState(ctx, states, s.StackRef)
@@ -111,9 +112,9 @@ func (k keeping) addHeirs(ctx context.Context, states stackstate.Bucket, req req
 	if len(heirs) == 0 {
 		return nil
 	}
-	seen := map[[2]runlog.StackRef]bool{}
+	seen := map[[2]addrs.StackRef]bool{}
 	for _, l := range resolution.Links() {
-		pair := [2]runlog.StackRef{l.Source(), l.Target()}
+		pair := [2]addrs.StackRef{l.Source(), l.Target()}
 		if seen[pair] || !slices.Contains(heirs, l.Target()) {
 			continue
 		}

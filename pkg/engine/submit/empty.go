@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -71,7 +71,7 @@ func (d Desk) addEmpty(ctx context.Context, req *request.Request, empty []*assem
 	return nil
 }
 
-func hasState(ctx context.Context, states stackstate.Bucket, stack runlog.StackRef) (bool, error) {
+func hasState(ctx context.Context, states stackstate.Bucket, stack addrs.StackRef) (bool, error) {
 	files, err := states.Find(ctx, stack)
 	var etag string
 	if err == nil {

@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // describeMoves sets the Moves of a deploy, its plan or a refactor. The request must have all of its stacks.
@@ -28,7 +28,7 @@ func (d Desk) describeMoves(ctx context.Context, req *request.Request, asm *asse
 	if err != nil {
 		return err
 	}
-	selected := map[runlog.StackRef]bool{}
+	selected := map[addrs.StackRef]bool{}
 	places := map[[2]string]bool{}
 	for _, s := range req.Stacks {
 		selected[s.StackRef] = true
@@ -91,7 +91,7 @@ func (d Desk) findDeparted(ctx context.Context, req *request.Request, app []move
 	if err != nil {
 		return err
 	}
-	selected := collections.Set(collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef }))
+	selected := collections.Set(collections.Map(req.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef }))
 	own := slices.DeleteFunc(all.Sorted(), func(g stackgroup.Group) bool {
 		return !slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return selected[e.StackRef] })
 	})

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // redirect sends the assets of a stack to a storage. The zero value changes nothing.
@@ -90,7 +90,7 @@ func (d Desk) noteCustomStorage(req *request.Request, redirects []redirect) {
 // ownStorage returns Slipway's asset storage for a stack, or the zero value if there is none. In the account of the state bucket, a marker
 // object names the storage. Another account can't write that marker, so its storage has well-known names, and is used if the stack's role
 // can see it.
-func (d Desk) ownStorage(ctx context.Context, at runlog.StackRef, role acting.Role) (assetstore.Storage, error) {
+func (d Desk) ownStorage(ctx context.Context, at addrs.StackRef, role acting.Role) (assetstore.Storage, error) {
 	if at.Account == d.home() {
 		return assetstore.Read(ctx, d.Engine.Objects, at.Region)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -159,8 +160,8 @@ func audited(stacks []request.Stack) (list []runlog.AuditedStack) {
 }
 
 // Place returns a stack's account, region and name. An environment-agnostic stack gets d.Account and d.Region.
-func (d Desk) Place(s *assembly.Stack) runlog.StackRef {
-	return runlog.StackRef{Account: cmp.Or(s.Account, d.Account), Region: cmp.Or(s.Region, d.Region), Name: s.Name}
+func (d Desk) Place(s *assembly.Stack) addrs.StackRef {
+	return addrs.StackRef{Account: cmp.Or(s.Account, d.Account), Region: cmp.Or(s.Region, d.Region), Name: s.Name}
 }
 
 // request builds the request for the stacks of a submission, without their templates.

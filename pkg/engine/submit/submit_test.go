@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -76,12 +77,12 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 		Version: request.Version, RunID: got.RunID, Command: runlog.CommandDeploy, Caller: "me", Region: "eu-west-1", Holder: "process-1", CreatedAt: now,
 		Stacks: []request.Stack{
 			{
-				StackRef: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "A"}, DisplayName: "App/A", TemplateKey: key(stacks[0]),
+				StackRef: addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "A"}, DisplayName: "App/A", TemplateKey: key(stacks[0]),
 				Parameters: map[string]string{"P": "app", "Q": "line"}, Tags: map[string]string{"team": "x"}, TerminationProtection: true,
 				Assets: []string{"code", "code", "site"}, AssetNames: []string{}, Role: d.Role,
 			},
 			{
-				StackRef: runlog.StackRef{Account: "222222222222", Region: "us-east-1", Name: "B"}, DisplayName: "App/B", TemplateKey: key(stacks[1]),
+				StackRef: addrs.StackRef{Account: "222222222222", Region: "us-east-1", Name: "B"}, DisplayName: "App/B", TemplateKey: key(stacks[1]),
 				DependsOn: []string{"A"}, Parameters: map[string]string{}, Assets: []string{"code.222222222222.us-east-1"}, AssetNames: []string{}, Role: d.Role,
 			},
 		},

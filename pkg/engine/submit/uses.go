@@ -7,11 +7,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // assetID returns an asset's ID in a request. An asset is published once to each environment whose stacks need it.
-func (d Desk) assetID(a assembly.Asset, at runlog.StackRef) string {
+func (d Desk) assetID(a assembly.Asset, at addrs.StackRef) string {
 	if at.Account != d.Account || at.Region != d.Region {
 		return a.ID + "." + at.Account + "." + at.Region
 	}
@@ -23,7 +23,7 @@ func (d Desk) assetID(a assembly.Asset, at runlog.StackRef) string {
 func (d Desk) listAssetUses(req *request.Request, asm *assembly.Assembly, stacks []*assembly.Stack, redirects []redirect) {
 	type declared struct {
 		asset assembly.Asset
-		by    runlog.StackRef
+		by    addrs.StackRef
 	}
 	app := stacks
 	if asm != nil {
@@ -68,7 +68,7 @@ func (d Desk) listAssetUses(req *request.Request, asm *assembly.Assembly, stacks
 }
 
 // usesOf lists the destinations of an asset of a stack. It leaves out one that can't be resolved, because publishing reports that.
-func (d Desk) usesOf(a assembly.Asset, stack runlog.StackRef) (uses []request.AssetUse) {
+func (d Desk) usesOf(a assembly.Asset, stack addrs.StackRef) (uses []request.AssetUse) {
 	for _, to := range a.Destinations {
 		loc, err := asset.Resolve(to, asset.Env{Account: stack.Account, Region: stack.Region})
 		if err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file spells the state commands that messages advise. Each is in backquotes, so that the command line adds the flags of the user's
@@ -19,12 +18,12 @@ import (
 
 // RemoveCommand returns the command that removes resources from a stack's state. A name is a logical ID, or the physical ID of a resource
 // that is no longer in use. Without names, the command removes the whole state. Flags may follow the names.
-func RemoveCommand(stack runlog.StackRef, names ...string) string {
+func RemoveCommand(stack addrs.StackRef, names ...string) string {
 	return "`slipway state rm " + addrs.InCommand(stack) + shellWords(names) + "`"
 }
 
 // ImportCommand returns the command that imports resources into a stack, which may be a nested one.
-func ImportCommand(stack runlog.StackRef, resources ...Finding) string {
+func ImportCommand(stack addrs.StackRef, resources ...Finding) string {
 	_, nested, _ := strings.Cut(stack.Name+"~", "~")
 	var flags []string
 	for _, r := range resources {
@@ -34,14 +33,14 @@ func ImportCommand(stack runlog.StackRef, resources ...Finding) string {
 }
 
 // DriftCommand returns the command that checks a stack for drift. A nested stack is checked with its parent.
-func DriftCommand(stack runlog.StackRef, flags ...string) string {
+func DriftCommand(stack addrs.StackRef, flags ...string) string {
 	return "`slipway drift " + addrs.InCommand(addrs.Outermost(stack)) + shellWords(flags) + "`"
 }
 
 // MoveCommand returns the command that makes the move of a link. from is the link's source, as --move takes it. The command selects the
 // link's stacks, because their names alone also mean the stacks of other accounts and regions.
 func MoveCommand(l moves.Link, from string) string {
-	stacks := []runlog.StackRef{l.Target()}
+	stacks := []addrs.StackRef{l.Target()}
 	if l.Left == "" {
 		stacks = append(stacks, l.Source())
 	}
@@ -50,20 +49,20 @@ func MoveCommand(l moves.Link, from string) string {
 
 // WarningOfCDKStorage returns the line that warns of stacks which keep the asset storage of cdk bootstrap, with the command that moves their
 // assets. The stacks are in one account and region.
-func WarningOfCDKStorage(stacks []runlog.StackRef, flags ...string) string {
+func WarningOfCDKStorage(stacks []addrs.StackRef, flags ...string) string {
 	return "`cdk gc` would delete the assets that stay in the storage of cdk bootstrap until you run `slipway deploy " + addrs.InCommand(stacks...) +
 		" --exclusively --use-cdk-bootstrap-assets=false" + shellWords(flags) + "`"
 }
 
 // AdviceForDeleted returns the way out for resources that the state has and AWS does not. For a store that can have backups, it begins
 // with a restore, because a new one would be empty.
-func AdviceForDeleted(stack runlog.StackRef, deleted ...Finding) string {
+func AdviceForDeleted(stack addrs.StackRef, deleted ...Finding) string {
 	return AdviceForDeletedBeforeMoves(stack, nil, deleted...)
 }
 
 // AdviceForDeletedBeforeMoves is AdviceForDeleted for a plan whose moves have not been applied yet. sources has the addresses at which the
 // state still has the resources that move, by their new logical IDs.
-func AdviceForDeletedBeforeMoves(stack runlog.StackRef, sources map[string]moves.Resource, deleted ...Finding) string {
+func AdviceForDeletedBeforeMoves(stack addrs.StackRef, sources map[string]moves.Resource, deleted ...Finding) string {
 	ids := map[string][]string{}
 	var storeIDs []string
 	var stores []Finding
@@ -79,7 +78,7 @@ func AdviceForDeletedBeforeMoves(stack runlog.StackRef, sources map[string]moves
 		}
 	}
 	remove := strings.Join(collections.Map(slices.Sorted(maps.Keys(ids)), func(name string) string {
-		return RemoveCommand(runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: name}, ids[name]...)
+		return RemoveCommand(addrs.StackRef{Account: stack.Account, Region: stack.Region, Name: name}, ids[name]...)
 	}), " and ")
 	if len(stores) == 0 {
 		return "To recreate what was deleted, run " + remove + " and deploy again."
@@ -99,7 +98,7 @@ func (s DriftStack) AdviceForDeleted() string {
 	if len(deleted) == 0 {
 		return ""
 	}
-	return AdviceForDeleted(runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack}, deleted...)
+	return AdviceForDeleted(addrs.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack}, deleted...)
 }
 
 // Advice says how to resolve the drift of a report, for a deploy that it has stopped.
@@ -107,7 +106,7 @@ func (r DriftReport) Advice() string {
 	var sentences []string
 	for _, s := range r.Stacks {
 		if s.Count(Modified) > 0 {
-			command := DriftCommand(runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack})
+			command := DriftCommand(addrs.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack})
 			sentences = append(sentences, "For the modified resources of "+s.Stack+", run "+command+" with --revert or --accept.")
 		}
 		sentences = append(sentences, s.AdviceForDeleted())

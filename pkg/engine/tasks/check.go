@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // CheckedStack is the result of migrate --check for one CloudFormation stack and its nested stacks.
@@ -19,17 +18,17 @@ type CheckedStack struct {
 	Compared  Compared          `json:"compared"`
 	Findings  []CheckFinding    `json:"findings"`
 
-	ref runlog.StackRef
+	ref addrs.StackRef
 }
 
 // NewCheckedStack returns the result for a stack before anything is checked.
-func NewCheckedStack(stack runlog.StackRef) CheckedStack {
+func NewCheckedStack(stack addrs.StackRef) CheckedStack {
 	return CheckedStack{Stack: stack.Name, Resources: []CheckedResource{}, Findings: []CheckFinding{}, ref: stack}
 }
 
 // MigrateCommand returns the command that migrates a checked stack.
 func MigrateCommand(s CheckedStack) string {
-	return "`slipway migrate " + addrs.InCommand(runlog.StackRef{Account: s.ref.Account, Region: s.ref.Region, Name: s.Stack}) + "`"
+	return "`slipway migrate " + addrs.InCommand(addrs.StackRef{Account: s.ref.Account, Region: s.ref.Region, Name: s.Stack}) + "`"
 }
 
 // Compared counts the Ref values, outputs and properties that `migrate --check` compared with those of the CloudFormation stack.

@@ -30,7 +30,7 @@ type Log interface {
 type Wait struct {
 	runlog.Op
 	// Stack is the resource's stack, which may be a nested one.
-	Stack  runlog.StackRef
+	Stack  addrs.StackRef
 	Origin construct.Origin
 }
 

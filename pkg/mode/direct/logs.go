@@ -6,12 +6,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // functionLogs returns a reader for a stack's log groups, with the credentials that deploy the stack. It creates its own
 // AWS clients, because the ones used for deploys refuse to send requests once this process's heartbeat has stopped.
-func (p *Plane) functionLogs(stack runlog.StackRef) functionlogs.Reader {
+func (p *Plane) functionLogs(stack addrs.StackRef) functionlogs.Reader {
 	clients := &accounts.Accounts{Base: p.cfg, Own: p.Account, Direct: true, Roles: p.accounts.Roles, Profiles: p.accounts.Profiles}
 	// Make up a run ID. It is needed only to name the session when the IAM role is assumed.
 	as := acting.Acting{Stack: stack, RunID: run.NewRunID(p.Clock.Now())}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -41,7 +42,7 @@ func TestARecoveryAfterAForcedUnlockDeletesNothing(t *testing.T) {
 	withInterruptedDelete(t, func(l *laptop) {
 		l.must(l.command(func(p plane.Plane) error {
 			_, err := p.States().ForceUnlock(l.Context(), "App", fakeaws.Region)
-			return errors.Join(err, p.Capabilities().Recover(l.Context(), func(runlog.StackRef) bool { return true }))
+			return errors.Join(err, p.Capabilities().Recover(l.Context(), func(addrs.StackRef) bool { return true }))
 		}))
 		l.want(0, "a 2", "b 1")
 		l.must(l.deploy("App", "A a 2"))

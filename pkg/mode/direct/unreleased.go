@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -30,8 +31,8 @@ func (p *Plane) withUnreleased(ctx context.Context, h runlog.Header) runlog.Head
 }
 
 // stackOfLock returns the stack whose lock has the key.
-func (p *Plane) stackOfLock(key string) runlog.StackRef {
-	stack := runlog.StackRef{Account: p.States().Account, Region: layout.StackLock.Value(key, "region"), Name: layout.StackLock.Value(key, "stack")}
+func (p *Plane) stackOfLock(key string) addrs.StackRef {
+	stack := addrs.StackRef{Account: p.States().Account, Region: layout.StackLock.Value(key, "region"), Name: layout.StackLock.Value(key, "stack")}
 	if _, below, prefixed := strings.Cut(key, "/"+layout.AccountsFolder+"/"); prefixed {
 		stack.Account, _, _ = strings.Cut(below, "/")
 	}

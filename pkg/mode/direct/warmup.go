@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -65,7 +65,7 @@ func (p *Plane) keepMarkerCached(ctx context.Context) error {
 // findAssetBucket looks for the region's asset bucket with the caller's credentials.
 func (p *Plane) findAssetBucket(ctx context.Context) {
 	if own, err := assetstore.Read(ctx, p.bucket, p.Region); err == nil && own.Bucket != "" {
-		ctx = acting.With(ctx, acting.Acting{Stack: runlog.StackRef{Account: p.Account, Region: p.Region}})
+		ctx = acting.With(ctx, acting.Acting{Stack: addrs.StackRef{Account: p.Account, Region: p.Region}})
 		_ = p.Engine.AssetTargets.CheckTarget(ctx, asset.Target{Account: p.Account, Region: p.Region, Bucket: own.Bucket})
 	}
 }

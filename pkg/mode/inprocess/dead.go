@@ -15,24 +15,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // recoverStacks implements plane.Capabilities.Recover. The caller is about to change the stacks, so their runs end their waits.
-func (p *Plane) recoverStacks(ctx context.Context, stacks func(runlog.StackRef) bool) error {
+func (p *Plane) recoverStacks(ctx context.Context, stacks func(addrs.StackRef) bool) error {
 	return p.recoverDeadRuns(ctx, func(h runlog.Header) bool { return h.Kind == runlog.KindStack && stacks(outermost(h.Stack)) }, true)
 }
 
-func outermost(stack runlog.StackRef) runlog.StackRef {
+func outermost(stack addrs.StackRef) addrs.StackRef {
 	stack.Name = state.OutermostStack(stack.Name)
 	return stack
 }
 
 // clearTheWay recovers the interrupted runs of a command's stacks. Recovery changes resources, so a command that only reads reports them
 // instead. A failed search is only logged, because a run that needs a dead run's lock recovers that run too.
-func (p *Plane) clearTheWay(ctx context.Context, stacks func(runlog.StackRef) bool, readOnly bool) error {
+func (p *Plane) clearTheWay(ctx context.Context, stacks func(addrs.StackRef) bool, readOnly bool) error {
 	var err error
 	if readOnly {
 		err = p.reportDeadRuns(ctx, stacks)
@@ -48,7 +49,7 @@ func (p *Plane) clearTheWay(ctx context.Context, stacks func(runlog.StackRef) bo
 	return nil
 }
 
-func (p *Plane) reportDeadRuns(ctx context.Context, stacks func(runlog.StackRef) bool) error {
+func (p *Plane) reportDeadRuns(ctx context.Context, stacks func(addrs.StackRef) bool) error {
 	dead, err := p.Engine.Dead(ctx)
 	for _, h := range dead {
 		if h.Kind == runlog.KindStack && stacks(h.Stack) {

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planpolicy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -175,7 +176,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 			before.Go(func() error {
 				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner
 				// reads the state from that other location later.
-				at := runlog.StateAddress{StackRef: submitter.Place(s)}
+				at := addrs.StateAddress{StackRef: submitter.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
 				files := stackstate.New(p.States(), p.Log()).Of(at)
 				if sub.Transient && sub.Of == runlog.CommandDeploy && !sub.Options.Lenient {
@@ -192,11 +193,11 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 			// Skip the search for runs whose process has died. That search was made moments ago, when this deploy's plan was computed.
 			return nil
 		}
-		chosen := map[runlog.StackRef]bool{}
+		chosen := map[addrs.StackRef]bool{}
 		for _, s := range stacks {
 			chosen[outermost(submitter.Place(s))] = true
 		}
-		return p.clearTheWay(ctx, func(s runlog.StackRef) bool { return chosen[s] }, sub.ReadOnly)
+		return p.clearTheWay(ctx, func(s addrs.StackRef) bool { return chosen[s] }, sub.ReadOnly)
 	})
 	req, err := submitter.Prepare(ctx, asm, stacks, sub)
 	known := before.Wait()

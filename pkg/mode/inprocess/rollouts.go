@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
@@ -102,7 +103,7 @@ type rolloutQueries struct {
 	paused func(ctx context.Context, id string) (bool, error)
 }
 
-func anyStack(runlog.StackRef) bool { return true }
+func anyStack(addrs.StackRef) bool { return true }
 
 func (q rolloutQueries) Plans(ctx context.Context, id string) (spec.Review, error) {
 	return q.engine.Plans(ctx, id, anyStack)

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -234,7 +235,7 @@ func TestANewReferenceDoesNotLeaveItsScope(t *testing.T) {
 }
 
 func (a accounts) files(s stackInEnv) stackstate.Files {
-	return must(stackstate.New(a.plane.States(), a.plane.Log()).Find(a.Context(), runlog.StackRef{Account: s.account, Region: s.region, Name: s.name}))(a.T)
+	return must(stackstate.New(a.plane.States(), a.plane.Log()).Find(a.Context(), addrs.StackRef{Account: s.account, Region: s.region, Name: s.name}))(a.T)
 }
 
 func (a accounts) state(s stackInEnv) *state.Record {

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -113,7 +114,7 @@ func TestAnUnreadableRunIsNotResumed(t *testing.T) {
 
 func TestAStackWhoseLastRunIsOfANewerFormatIsLeftAlone(t *testing.T) {
 	p := openPlane(t, Options{Dir: unpacked(t, firstRelease)})
-	runs, err := p.Log().ListRuns(t.Context(), runlog.Filter{Open: true, Stack: runlog.StackRef{Name: "cut"}})
+	runs, err := p.Log().ListRuns(t.Context(), runlog.Filter{Open: true, Stack: addrs.StackRef{Name: "cut"}})
 	if err != nil || len(runs) != 1 {
 		t.Fatalf("%d runs, %v", len(runs), err)
 	}

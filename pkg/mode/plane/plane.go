@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -76,7 +77,7 @@ type Capabilities struct {
 	// in the modes that execute runs on the user's machine.
 	Carry func(ctx context.Context, runID string) error
 	// Recover recovers the runs whose process has died, in the stacks that it is told to. A nested stack counts as its outermost stack.
-	Recover func(ctx context.Context, stacks func(runlog.StackRef) bool) error
+	Recover func(ctx context.Context, stacks func(addrs.StackRef) bool) error
 	// Revoke fences a run whose lock is about to be removed by force.
 	Revoke func(ctx context.Context, runID string) error
 	// Successor returns nil unless this process has given up its runs because it was offline or suspended. It then closes the Plane, waits
@@ -116,7 +117,7 @@ type Capabilities struct {
 	// StateBuckets lists the state buckets whose stacks use that storage. It is nil in a mode whose storage can't be shared.
 	StateBuckets func(ctx context.Context) ([]unused.StateBucket, error)
 	// FunctionLogs returns the reader of a stack's log groups, in a mode that has credentials for the stack. It also works after Close.
-	FunctionLogs func(stack runlog.StackRef) functionlogs.Reader
+	FunctionLogs func(stack addrs.StackRef) functionlogs.Reader
 	// Clock is the clock that timestamps the events of runs, if it differs from the system clock.
 	Clock clock.Clock
 	// FollowEvery is the minimum time between two polls of a run's progress. It is set in the modes where each poll sends a network

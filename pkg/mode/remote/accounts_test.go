@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -73,7 +74,7 @@ func (w *world) submitAs(who team, sub run.Submission, stack, template string, w
 
 func (w *world) wantValue(who team, stack, want string) {
 	w.Helper()
-	files, err := stackstate.New(w.plane.States(), w.plane.Log()).Find(w.ctx, runlog.StackRef{Account: who.account, Region: "us-east-1", Name: stack})
+	files, err := stackstate.New(w.plane.States(), w.plane.Log()).Find(w.ctx, addrs.StackRef{Account: who.account, Region: "us-east-1", Name: stack})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -24,7 +25,7 @@ func TestOnlyTheRequesterSeesTheValueInAnError(t *testing.T) {
 	w.policy(policyOf(`{"principals": ["*"], "stacks": ["*"], "accounts": ["222222222222"]}`))
 	w.plane.Engine.Providers = &provider.Registry{Fallback: quotingProvider{}}
 	w.submitAs(prodTeam, run.Submission{Command: runlog.CommandDeploy}, "db", valueTemplate(`"`+prodValue+`"`, false), runlog.ResultFailed)
-	id, err := w.plane.Log().Head(w.ctx, runlog.StackRef{Account: prodTeam.account, Region: "us-east-1", Name: "db"})
+	id, err := w.plane.Log().Head(w.ctx, addrs.StackRef{Account: prodTeam.account, Region: "us-east-1", Name: "db"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -38,7 +39,7 @@ func TestAnInboxFollowsTheValidationReport(t *testing.T) {
 				t.Errorf("got %s with %+v, want a deploy: %t", h.Result, h.Counts, deploys)
 			}
 			// A deployment has one overall run and one run for each stack. A warning about a stack is recorded in that stack's run.
-			runs, err := w.plane.Log().ListRuns(w.ctx, runlog.Filter{Stack: runlog.StackRef{Name: "web-app"}})
+			runs, err := w.plane.Log().ListRuns(w.ctx, runlog.Filter{Stack: addrs.StackRef{Name: "web-app"}})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -444,7 +445,7 @@ func TestCancel(t *testing.T) {
 	w.policy(`{"version": 1, "rules": [{"principals": ["` + mallory + `"], "stacks": ["other"]}, {"principals": ["` + ann + `"], "stacks": ["web-app"]}]}`)
 	// This run has not started yet.
 	fresh := request.Request{Version: request.Version, RunID: run.NewRunID(time.Now()), Command: runlog.CommandDeploy, Stacks: []request.Stack{{
-		StackRef: runlog.StackRef{Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion, Name: "web-app"},
+		StackRef: addrs.StackRef{Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion, Name: "web-app"},
 	}}}
 	if _, err := w.plane.Engine.Submit(w.ctx, fresh); err != nil {
 		t.Fatal(err)

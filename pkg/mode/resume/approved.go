@@ -4,7 +4,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const changedByOthers = "somebody else has changed the stack meanwhile"
@@ -19,7 +19,7 @@ func stopped(stack, why string) error {
 
 // check refuses a new plan that starts from somebody else's state, or goes beyond the approved plan.
 func (c *Command) check(views []plan.StackView) error {
-	approved := plancheck.Approval{Stacks: plancheck.Stacks(c.Approved), Bound: c.Submission.PlanRun != "", OwnStates: map[runlog.StackRef][]string{}}
+	approved := plancheck.Approval{Stacks: plancheck.Stacks(c.Approved), Bound: c.Submission.PlanRun != "", OwnStates: map[addrs.StackRef][]string{}}
 	approved.AnyRisk = !approved.Bound || c.Submission.Unreviewed
 	approved.Deployment = c.Approved
 	for _, h := range c.interrupted {

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -41,7 +42,7 @@ func (c *Command) RollBack(ctx context.Context, last runlog.Header) (stacks []*a
 
 // unreverted returns the stacks whose rollback journal has changes of an interrupted run. own are the prefixes of the command's runs.
 func (c *Command) unreverted(ctx context.Context, own []string) (stacks []*assembly.Stack, err error) {
-	found := map[runlog.StackRef]bool{}
+	found := map[addrs.StackRef]bool{}
 	for _, h := range c.interrupted {
 		if h.Kind != runlog.KindStack || h.Stack.Name != state.OutermostStack(h.Stack.Name) || found[h.Stack] {
 			continue

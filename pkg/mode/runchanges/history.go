@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -37,7 +38,7 @@ func NewHistory(p plane.Plane) *History {
 
 // Find adds the runs of --direct that have one of the IDs or one of the stacks, and returns them with their deployments. Only the
 // non-empty fields of a stack must match.
-func (h *History) Find(ctx context.Context, runIDs []string, stacks ...runlog.StackRef) (found []runlog.Header, err error) {
+func (h *History) Find(ctx context.Context, runIDs []string, stacks ...addrs.StackRef) (found []runlog.Header, err error) {
 	for h.view != nil && len(runIDs)+len(stacks) > 0 {
 		some := runIDs[:min(len(runIDs), stackview.MaxReads)]
 		runs, err := h.query(ctx, stackview.Query{Subject: stackview.DirectRuns, Runs: some, Stacks: stacks})

@@ -47,7 +47,7 @@ func OfResource(ctx context.Context, log timeline.Log, runs []runlog.Header, add
 }
 
 // beginsWithStack reports whether an address seems to begin with a stack's name or default path. It only decides which runs are read first.
-func beginsWithStack(address string, stack runlog.StackRef) bool {
+func beginsWithStack(address string, stack addrs.StackRef) bool {
 	flat := strings.NewReplacer("/", "-", ".", "-", "~", "-").Replace(addrs.ParseStack(address).Name)
 	return strings.HasPrefix(flat+"-", state.OutermostStack(stack.Name)+"-")
 }
@@ -82,7 +82,7 @@ func search(ctx context.Context, log timeline.Log, headers []runlog.Header, addr
 }
 
 type resourceKey struct {
-	stack     runlog.StackRef
+	stack     addrs.StackRef
 	logicalID string
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -52,7 +53,7 @@ func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Valu
 			}
 		}
 		for _, v := range plans[from] {
-			if from == run.RunID || run.Stack == (runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
+			if from == run.RunID || run.Stack == (addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
 				values[run.RunID] = v.Changes
 				break
 			}

@@ -12,9 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Entries returns the entries of an assembly's file of moves, or nil if it has none.
@@ -44,7 +44,7 @@ const maxNested = 2500
 
 // Stacks describes stacks of an assembly. place gives a stack its account and region. A template that can't be read counts as empty,
 // because a deploy of its stack reports the error.
-func Stacks(asm *assembly.Assembly, stacks []*assembly.Stack, place func(*assembly.Stack) runlog.StackRef) []moves.Stack {
+func Stacks(asm *assembly.Assembly, stacks []*assembly.Stack, place func(*assembly.Stack) addrs.StackRef) []moves.Stack {
 	app := make([]moves.Stack, len(stacks))
 	for i, s := range stacks {
 		app[i] = moves.Stack{StackRef: place(s), Path: s.DisplayName, Stage: s.Stage()}

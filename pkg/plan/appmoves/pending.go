@@ -7,9 +7,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // PendingSearch finds a move that a deploy would miss, because the engine won't get the entries. It runs in the client,
@@ -20,11 +20,11 @@ type PendingSearch struct {
 }
 
 // NewPendingSearch returns the search for a deploy of some stacks. home has the account and the region of environment-agnostic stacks.
-func NewPendingSearch(entries []moves.Entry, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) PendingSearch {
-	place := func(s *assembly.Stack) runlog.StackRef {
-		return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: partition.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
+func NewPendingSearch(entries []moves.Entry, asm *assembly.Assembly, stacks []*assembly.Stack, home addrs.StackRef) PendingSearch {
+	place := func(s *assembly.Stack) addrs.StackRef {
+		return addrs.StackRef{Account: cmp.Or(s.Account, home.Account), Region: partition.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 	}
-	selected := map[runlog.StackRef]bool{}
+	selected := map[addrs.StackRef]bool{}
 	for _, s := range stacks {
 		selected[place(s)] = true
 	}
@@ -43,7 +43,7 @@ func NewPendingSearch(entries []moves.Entry, asm *assembly.Assembly, stacks []*a
 // only the beginning of one.
 func (s PendingSearch) Without(other PendingSearch) PendingSearch {
 	type move struct {
-		source runlog.StackRef
+		source addrs.StackRef
 		from   moves.Address
 		to     moves.Resource
 	}
@@ -59,12 +59,12 @@ func (s PendingSearch) Without(other PendingSearch) PendingSearch {
 // First returns the first of the links that matter whose source is deployed and whose target is not, or nil. deployed returns the resources
 // of an outermost stack and its nested stacks, and is called at most once for each. With an error, First returns the link that it could not
 // decide.
-func (s PendingSearch) First(ctx context.Context, deployed func(context.Context, runlog.StackRef) ([]moves.Resource, error), matters func(moves.Link) bool) (*moves.Link, error) {
+func (s PendingSearch) First(ctx context.Context, deployed func(context.Context, addrs.StackRef) ([]moves.Resource, error), matters func(moves.Link) bool) (*moves.Link, error) {
 	type indexKey struct {
-		stack     runlog.StackRef
+		stack     addrs.StackRef
 		stackPath string
 	}
-	lists := map[runlog.StackRef][]moves.Resource{}
+	lists := map[addrs.StackRef][]moves.Resource{}
 	indexes := map[indexKey]moves.Index{}
 	find := func(key indexKey, a moves.Address) (r moves.Resource, found bool, err error) {
 		if _, known := lists[key.stack]; !known {

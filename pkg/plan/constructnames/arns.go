@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -38,7 +38,7 @@ func (x *Index) AddTemplate(v plan.StackView, template []byte) {
 	}
 }
 
-func (x *Index) addImports(reader runlog.StackRef, c diff.Change, properties any) {
+func (x *Index) addImports(reader addrs.StackRef, c diff.Change, properties any) {
 	// A condition or a left-out item may shift the positions of a list, so that they are not those of the plan.
 	if slices.Contains(slices.Collect(jsonvalue.Keys(properties)), "Fn::If") || jsonvalue.Contains(properties, "AWS::NoValue") {
 		return
@@ -51,7 +51,7 @@ func (x *Index) addImports(reader runlog.StackRef, c diff.Change, properties any
 }
 
 // addImported walks a value of a template together with what the plan has resolved it to.
-func (x *Index) addImported(reader runlog.StackRef, declared, resolved any) {
+func (x *Index) addImported(reader addrs.StackRef, declared, resolved any) {
 	text := func(path ...string) string {
 		found, _ := jsonvalue.Field(declared, path...)
 		s, _ := found.(string)
@@ -80,7 +80,7 @@ func (x *Index) addImported(reader runlog.StackRef, declared, resolved any) {
 		x.addARN(resolved, x.export(reader, text("Fn::ImportValue")))
 		_, otherAccount := jsonvalue.Field(declared, output, "RoleArn")
 		if producer := text(output, "StackName"); producer != "" && !otherAccount {
-			x.addARN(resolved, x.Output(runlog.StackRef{Account: reader.Account, Region: text(output, "Region"), Name: producer}, text(output, "OutputName")))
+			x.addARN(resolved, x.Output(addrs.StackRef{Account: reader.Account, Region: text(output, "Region"), Name: producer}, text(output, "OutputName")))
 		}
 	}
 }

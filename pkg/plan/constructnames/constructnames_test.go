@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const (
@@ -17,15 +17,15 @@ const (
 	authV2 = "Apiauthv2NestedStackauthv2NestedStackResourceEA4B935F"
 )
 
-func stack(name string) runlog.StackRef {
-	return runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: name}
+func stack(name string) addrs.StackRef {
+	return addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: name}
 }
 
 func at(path string) construct.Origin { return construct.NewOrigin(path, "") }
 
 func app() *Index {
 	x := &Index{}
-	x.AddTree(runlog.StackRef{Name: "Web"}, construct.NewTree([]construct.Note{
+	x.AddTree(addrs.StackRef{Name: "Web"}, construct.NewTree([]construct.Note{
 		{Path: "Web/Jobs/Resource", LogicalID: "JobsDF1CC2D4"},
 		{Path: "Web/Tasks/Resource", LogicalID: "Queue"},
 		{Path: "Web/Auth.NestedStack/Auth.NestedStackResource", LogicalID: auth},
@@ -34,7 +34,7 @@ func app() *Index {
 	}))
 	x.Add(stack("Web"), "Jobs00000000", at("Web/Jobs/Resource"))
 	x.Add(stack("Data"), "OrdersA9B65338", at("Dev/Data/Orders/Resource"))
-	x.Add(runlog.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Data"}, "OrdersA9B65338", at("Prod/Data/Orders/Resource"))
+	x.Add(addrs.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Data"}, "OrdersA9B65338", at("Prod/Data/Orders/Resource"))
 	return x
 }
 

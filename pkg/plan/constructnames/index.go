@@ -20,7 +20,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Index knows the constructs of some stacks' resources. The zero value is empty, and its methods may be called concurrently. In a stack's
@@ -28,7 +27,7 @@ import (
 type Index struct {
 	mu sync.Mutex
 	// stacks has the origins by a stack's name, its reference and the logical ID.
-	stacks map[string]map[runlog.StackRef]map[string]construct.Origin
+	stacks map[string]map[addrs.StackRef]map[string]construct.Origin
 	// byID has the paths by logical ID, and byHash by the hash of the whole path.
 	byID, byHash unambiguous
 	// roots has the alphanumeric characters of the first name in a stack's paths, by the stack's name.
@@ -69,7 +68,7 @@ func (x *Index) AddPlans(plans []plan.StackView) {
 }
 
 // AddTree adds the resources of a stack of the app, and those of its nested stacks.
-func (x *Index) AddTree(stack runlog.StackRef, tree *construct.Tree) {
+func (x *Index) AddTree(stack addrs.StackRef, tree *construct.Tree) {
 	if tree == nil {
 		return
 	}
@@ -84,7 +83,7 @@ func (x *Index) AddTree(stack runlog.StackRef, tree *construct.Tree) {
 }
 
 // Add adds one resource. It does nothing if the origin has no path.
-func (x *Index) Add(stack runlog.StackRef, logicalID string, origin construct.Origin) {
+func (x *Index) Add(stack addrs.StackRef, logicalID string, origin construct.Origin) {
 	path := origin.ConstructPath
 	if path == "" {
 		return
@@ -92,14 +91,14 @@ func (x *Index) Add(stack runlog.StackRef, logicalID string, origin construct.Or
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.stacks == nil {
-		x.stacks = map[string]map[runlog.StackRef]map[string]construct.Origin{}
+		x.stacks = map[string]map[addrs.StackRef]map[string]construct.Origin{}
 		x.byID = unambiguous{}
 		x.byHash = unambiguous{}
 		x.roots = map[string]string{}
 		x.stackPaths = unambiguous{}
 	}
 	if x.stacks[stack.Name] == nil {
-		x.stacks[stack.Name] = map[runlog.StackRef]map[string]construct.Origin{}
+		x.stacks[stack.Name] = map[addrs.StackRef]map[string]construct.Origin{}
 		root, _, _ := strings.Cut(path, "/")
 		x.roots[stack.Name] = uniqueid.Alphanumeric(root)
 	}
@@ -120,7 +119,7 @@ func (x *Index) Add(stack runlog.StackRef, logicalID string, origin construct.Or
 }
 
 // Origin returns the origin of a resource. It is empty if the resource is unknown, or if the stacks that match disagree about it.
-func (x *Index) Origin(stack runlog.StackRef, logicalID string) (found construct.Origin) {
+func (x *Index) Origin(stack addrs.StackRef, logicalID string) (found construct.Origin) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	namesakes := x.stacks[stack.Name]
@@ -142,12 +141,12 @@ func (x *Index) Origin(stack runlog.StackRef, logicalID string) (found construct
 }
 
 // Label returns a resource's name within its stack, as a plan shows it.
-func (x *Index) Label(stack runlog.StackRef, logicalID string) string {
+func (x *Index) Label(stack addrs.StackRef, logicalID string) string {
 	return addrs.InStack(stack.Name, logicalID, x.Origin(stack, logicalID).ConstructPath)
 }
 
 // anywhere returns the origin of a resource of the given stack, or else that of the only resource with this logical ID.
-func (x *Index) anywhere(stack runlog.StackRef, logicalID string) construct.Origin {
+func (x *Index) anywhere(stack addrs.StackRef, logicalID string) construct.Origin {
 	if origin := x.Origin(stack, logicalID); origin.ConstructPath != "" {
 		return origin
 	}
@@ -170,7 +169,7 @@ func (x *Index) root(stack string) string {
 }
 
 // stackPath returns the construct path of a stack's outermost stack, or "" if it is not known.
-func (x *Index) stackPath(stack runlog.StackRef) string {
+func (x *Index) stackPath(stack addrs.StackRef) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	outermost := state.OutermostStack(stack.Name)

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // word matches a command in backquotes, a value in quotes, or else a word without the punctuation after it.
@@ -21,7 +20,7 @@ var cdkWords = strings.NewReplacer("UpdateReplacePolicy: Retain", "RemovalPolicy
 // Diagnostic returns a diagnostic whose summary and detail name constructs, and adds its origin if it has none. Its location keeps the
 // logical ID. So does its advice, which may have to be typed or copied into a file. The advice for a construct has the CDK's words.
 func (x *Index) Diagnostic(d diag.Diagnostic) diag.Diagnostic {
-	stack := runlog.StackRef{Account: d.Account, Name: d.Stack}
+	stack := addrs.StackRef{Account: d.Account, Name: d.Stack}
 	if d.ConstructPath == "" {
 		d.Origin = cmp.Or(x.Origin(stack, d.LogicalID), d.Origin)
 	}
@@ -37,14 +36,14 @@ func (x *Index) Diagnostic(d diag.Diagnostic) diag.Diagnostic {
 }
 
 // Message is like Diagnostic for one text about an operation. Any word of it may be the label of the resource's origin.
-func (x *Index) Message(stack runlog.StackRef, logicalID string, origin construct.Origin, text string) string {
+func (x *Index) Message(stack addrs.StackRef, logicalID string, origin construct.Origin, text string) string {
 	text, _ = x.reword(stack, logicalID, origin, text, "")
 	origin = cmp.Or(origin, x.Origin(stack, logicalID))
 	return word().ReplaceAllStringFunc(text, func(w string) string { return wholeForLabel(stack, logicalID, origin, w) })
 }
 
 // wholeForLabel returns the resource's whole path if a word is its label, and that has a part of the stack's path. Otherwise it returns the word.
-func wholeForLabel(stack runlog.StackRef, logicalID string, origin construct.Origin, w string) string {
+func wholeForLabel(stack addrs.StackRef, logicalID string, origin construct.Origin, w string) string {
 	if w != origin.Label(logicalID) || w == addrs.InStack(stack.Name, logicalID, origin.ConstructPath) {
 		return w
 	}
@@ -61,7 +60,7 @@ func Where(d diag.Diagnostic) string {
 }
 
 // reword names the constructs in the two parts of a message about a resource.
-func (x *Index) reword(stack runlog.StackRef, logicalID string, origin construct.Origin, summary, detail string) (string, string) {
+func (x *Index) reword(stack addrs.StackRef, logicalID string, origin construct.Origin, summary, detail string) (string, string) {
 	originOf := func(id string) construct.Origin {
 		if id == logicalID && origin.ConstructPath != "" {
 			return origin
@@ -88,7 +87,7 @@ func (x *Index) reword(stack runlog.StackRef, logicalID string, origin construct
 
 // inMessage returns the name for a word that the CDK has generated, or "". A logical ID without a hash is the author's choice, and may
 // also be an ordinary word.
-func (x *Index) inMessage(stack runlog.StackRef, w string, originOf func(logicalID string) construct.Origin) string {
+func (x *Index) inMessage(stack addrs.StackRef, w string, originOf func(logicalID string) construct.Origin) string {
 	if strings.ContainsAny(w, "`\"'") {
 		return ""
 	}
@@ -96,7 +95,7 @@ func (x *Index) inMessage(stack runlog.StackRef, w string, originOf func(logical
 		return "${" + value + "}"
 	}
 	if other, id, found := strings.Cut(w, "/"); found {
-		if origin := x.Origin(runlog.StackRef{Name: other}, id); uniqueid.HasHash(id) && origin.ConstructPath != "" {
+		if origin := x.Origin(addrs.StackRef{Name: other}, id); uniqueid.HasHash(id) && origin.ConstructPath != "" {
 			return Resource(other, id, origin)
 		}
 		return ""

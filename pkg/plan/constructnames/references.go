@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -50,7 +50,7 @@ func (x *Index) GeneratedOutput(stack, name string) bool {
 
 // Reference names a value that the stack reader uses, such as "Worker/Role.Arn" or "OrdersData/Orders.Arn". ref is an element of
 // intrinsic.Unknown.Refs. An export or output that the app has named keeps its name, as in "export DbHost".
-func (x *Index) Reference(reader runlog.StackRef, ref string) string {
+func (x *Index) Reference(reader addrs.StackRef, ref string) string {
 	if name, ok := strings.CutPrefix(ref, intrinsic.ExportPrefix); ok {
 		return cmp.Or(x.export(reader, name), "export "+name)
 	}
@@ -59,7 +59,7 @@ func (x *Index) Reference(reader runlog.StackRef, ref string) string {
 		if len(parts) < 3 {
 			return ref
 		}
-		producer := runlog.StackRef{Account: reader.Account, Region: parts[1], Name: parts[0]}
+		producer := addrs.StackRef{Account: reader.Account, Region: parts[1], Name: parts[0]}
 		if role := strings.Split(parts[len(parts)-1], ":"); len(role) > 4 {
 			producer.Account = role[4]
 		}
@@ -70,7 +70,7 @@ func (x *Index) Reference(reader runlog.StackRef, ref string) string {
 }
 
 // References writes the references in a text as the CDK does: "${OrdersData/Orders.Arn}".
-func (x *Index) References(reader runlog.StackRef, text string) string {
+func (x *Index) References(reader addrs.StackRef, text string) string {
 	each := func(text string, pattern *regexp.Regexp, name func(string) string) string {
 		return pattern.ReplaceAllStringFunc(text, func(match string) string {
 			return "${" + strings.Join(collections.Map(strings.Split(pattern.FindStringSubmatch(match)[1], ", "), name), ", ") + "}"
@@ -93,7 +93,7 @@ func IsRenamedOutput(oldName, oldID, newName, newID string) bool {
 }
 
 // Output names the value of an output that the CDK has generated for other stacks. It returns "" for any other output.
-func (x *Index) Output(producer runlog.StackRef, name string) string {
+func (x *Index) Output(producer addrs.StackRef, name string) string {
 	return x.output(name, func(id string) construct.Origin { return x.Origin(producer, id) })
 }
 
@@ -116,14 +116,14 @@ func (x *Index) output(name string, originOf func(logicalID string) construct.Or
 }
 
 // export is like Output for the name of an export, which the CDK writes as "Stack:Output".
-func (x *Index) export(reader runlog.StackRef, name string) string {
+func (x *Index) export(reader addrs.StackRef, name string) string {
 	stack, output, _ := strings.Cut(name, ":")
-	return x.Output(runlog.StackRef{Account: reader.Account, Region: reader.Region, Name: stack}, output)
+	return x.Output(addrs.StackRef{Account: reader.Account, Region: reader.Region, Name: stack}, output)
 }
 
 // PassedIn names the value of a generated parameter of a nested stack, or of a reference such as "Nested.Outputs.Name" to a generated
 // output. It returns "" for anything else.
-func (x *Index) PassedIn(stack runlog.StackRef, ref string) string {
+func (x *Index) PassedIn(stack addrs.StackRef, ref string) string {
 	return x.inStack(stack, x.Passed(ref))
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // NestedID returns the logical ID of the NestedStack with a construct path below its parent, such as "Auth" or "Api/Auth".
@@ -21,7 +20,7 @@ func (x *Index) Stack(stack string) string {
 	parts := strings.Split(stack, "~")
 	parent := parts[0][strings.LastIndexByte(parts[0], '/')+1:]
 	for i, id := range parts[1:] {
-		parts[i+1] = nestedPath(id, x.Origin(runlog.StackRef{Name: parent}, id))
+		parts[i+1] = nestedPath(id, x.Origin(addrs.StackRef{Name: parent}, id))
 		parent += "~" + id
 	}
 	return strings.Join(parts, "~")
@@ -56,14 +55,14 @@ func Resource(stack, logicalID string, origin construct.Origin) string {
 // Moved returns the whole construct path for one end of a move, which a plan stores as "Stack/Path". account is that of the plan.
 func (x *Index) Moved(account, address string) string {
 	stack, _, _ := strings.Cut(address, "/")
-	return cmp.Or(x.stackPath(runlog.StackRef{Account: account, Name: stack}), stack) + address[len(stack):]
+	return cmp.Or(x.stackPath(addrs.StackRef{Account: account, Name: stack}), stack) + address[len(stack):]
 }
 
 // Stored returns the whole construct path for a resource that a plan stores as "Stack/Label", as in a switch. A label is that of
 // construct.Origin, and lacks only the first name of the path.
 func (x *Index) Stored(account, address string) string {
 	stack, label, _ := strings.Cut(address, "/")
-	path := x.stackPath(runlog.StackRef{Account: account, Name: stack})
+	path := x.stackPath(addrs.StackRef{Account: account, Name: stack})
 	first, _, _ := strings.Cut(path, "/")
 	if whole := first + "/" + label; path != "" && label != "" && strings.HasPrefix(whole, path+"/") {
 		return whole
@@ -72,12 +71,12 @@ func (x *Index) Stored(account, address string) string {
 }
 
 // Whole returns the whole construct path for a resource's name within a stack.
-func (x *Index) Whole(stack runlog.StackRef, name string) string {
+func (x *Index) Whole(stack addrs.StackRef, name string) string {
 	return cmp.Or(x.stackPath(stack), state.OutermostStack(stack.Name)) + "/" + name
 }
 
 // inStack converts the label of a construct.Origin to the name within its stack. They differ only for a stack in a Stage or another stack.
-func (x *Index) inStack(stack runlog.StackRef, label string) string {
+func (x *Index) inStack(stack addrs.StackRef, label string) string {
 	if _, rest, found := strings.Cut(x.stackPath(stack), "/"); found {
 		return strings.TrimPrefix(label, rest+"/")
 	}

@@ -5,7 +5,6 @@ package planaddrs
 import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Set returns the set of the planned stacks.
@@ -18,6 +17,6 @@ func Set(plans []plan.StackView) *addrs.Set {
 }
 
 // Stack returns the stack that a plan is for.
-func Stack(v plan.StackView) runlog.StackRef {
-	return runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}
+func Stack(v plan.StackView) addrs.StackRef {
+	return addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}
 }

@@ -4,12 +4,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Stack is the plan of one stack, with the fingerprints of its inputs. Each rule reads only the fields that its approvals store.
 type Stack struct {
-	Ref  runlog.StackRef
+	Ref  addrs.StackRef
 	View plan.StackView
 	// Binding is nil in the approved plan of a nested stack, whose inputs follow from those of its parent.
 	Binding *Binding
@@ -67,7 +67,7 @@ type Approval struct {
 	// Deployment has all plans of a deployment that has begun since they were shown.
 	Deployment []plan.StackView
 	// OwnStates has the ETags of the state that the command's interrupted runs have saved.
-	OwnStates map[runlog.StackRef][]string
+	OwnStates map[addrs.StackRef][]string
 }
 
 // Kind is a way in which a plan goes beyond the approved one.
@@ -102,7 +102,7 @@ const WhyRiskIsNew = "a resource was changed outside Slipway since the plan was 
 // Difference is one way in which the plan of a stack goes beyond the approved one.
 type Difference struct {
 	Kind  Kind
-	Stack runlog.StackRef
+	Stack addrs.StackRef
 	// LogicalID is set if the difference concerns one resource. PhysicalID is set for a FurtherDeletion, if it is known.
 	LogicalID, PhysicalID string
 	// Value names the OtherOutsideValue, if the fingerprint tells which it is.
@@ -118,7 +118,7 @@ type Difference struct {
 // Dropped stacks come last.
 func Beyond(approved Approval, now []Stack, rule Rule) []Difference {
 	r := rules[rule]
-	unmatched := make(map[runlog.StackRef]Stack, len(approved.Stacks))
+	unmatched := make(map[addrs.StackRef]Stack, len(approved.Stacks))
 	for _, s := range approved.Stacks {
 		unmatched[s.Ref] = s
 	}

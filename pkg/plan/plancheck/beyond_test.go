@@ -6,13 +6,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Each row is one change between the two plans. Its columns are the rules, so the table shows where they differ.
 func TestWhatEachRuleRefuses(t *testing.T) {
 	type refusals = map[Rule][]Kind
-	web := runlog.StackRef{Name: "Web"}
+	web := addrs.StackRef{Name: "Web"}
 	stack := func() Stack {
 		return Stack{
 			Ref: web, Binding: &Binding{StateETag: "1"}, Deletions: []Deletion{{"Old", "old"}}, Outside: map[string]string{"export": "a"}, Content: "1",
@@ -44,7 +44,7 @@ func TestWhatEachRuleRefuses(t *testing.T) {
 			refusals{Shown: {OtherInputs}, Saved: {OtherState}, Resumed: {OtherState}},
 		},
 		"the interrupted run has saved the state": {
-			func(a *Approval, s *Stack) { write(s); a.OwnStates = map[runlog.StackRef][]string{web: {"2"}} },
+			func(a *Approval, s *Stack) { write(s); a.OwnStates = map[addrs.StackRef][]string{web: {"2"}} },
 			refusals{Shown: {OtherInputs}, Saved: {OtherState}},
 		},
 		"the state has changed for a run that is not bound": {

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Risks are the parts of a plan that may need approval.
@@ -135,9 +135,9 @@ func Undecided(v plan.StackView) string {
 }
 
 // Family returns the plans of a stack and of the stacks that are nested in it.
-func Family(list []plan.StackView, stack runlog.StackRef) []plan.StackView {
+func Family(list []plan.StackView, stack addrs.StackRef) []plan.StackView {
 	return slices.DeleteFunc(slices.Clone(list), func(v plan.StackView) bool {
-		return runlog.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)} != stack
+		return addrs.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)} != stack
 	})
 }
 

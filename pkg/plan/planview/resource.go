@@ -103,7 +103,7 @@ func (p Property) Brief() string {
 // describer words the changes of one stack.
 type describer struct {
 	Options
-	stack                    runlog.StackRef
+	stack                    addrs.StackRef
 	nested, preview, destroy bool
 	// byID has the changes by logical ID. The change of a leftover is there only if its logical ID has no other.
 	byID          map[string]diff.Change

@@ -15,6 +15,7 @@ import (
 	runs "github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -35,7 +36,7 @@ const (
 type engine struct {
 	*runs.Engine
 	ctx      context.Context
-	stack    runlog.StackRef
+	stack    addrs.StackRef
 	executor *asl.Executor
 }
 
@@ -43,7 +44,7 @@ func newEngine(t *testing.T, l *life) *engine {
 	t.Helper()
 	clk := labClock{l.lab}
 	objects := new(memory.Objects)
-	e := &engine{ctx: t.Context(), stack: runlog.StackRef{Account: l.account, Region: l.region, Name: "Conf" + l.seed}}
+	e := &engine{ctx: t.Context(), stack: addrs.StackRef{Account: l.account, Region: l.region, Name: "Conf" + l.seed}}
 	e.Engine = &runs.Engine{
 		Objects: objects, Log: new(memory.RunLog), States: &state.Store{Objects: objects, Clock: clk}, Clock: clk, Holder: "conformance",
 		Providers: &provider.Registry{Direct: map[string]provider.Provider{l.c.Type: observed{l.provider(), l}, rejectedType: rejecting{}}},

@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // phase is one stage of a create, an update or a delete. Each goes through these phases in order. The phases in brackets occur only if the
@@ -157,7 +157,7 @@ func (o *operation) locate(ctx context.Context) error {
 	default:
 		return failure("NoStack", "the resource's CloudFormation stack no longer exists, and CloudFormation can't import %s: "+
 			"remove %s from the state with %s", o.req.Type, o.req.PhysicalID,
-			tasks.RemoveCommand(runlog.StackRef{Account: o.req.Account, Region: o.req.Region, Name: o.req.Stack}, o.req.LogicalID))
+			tasks.RemoveCommand(addrs.StackRef{Account: o.req.Account, Region: o.req.Region, Name: o.req.Stack}, o.req.LogicalID))
 	}
 	return nil
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/services"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -158,7 +159,7 @@ func (e *engine) runCommand(t *testing.T, command runlog.Command, stack, templat
 	t.Helper()
 	ctx := t.Context()
 	now := time.Now().UTC()
-	ref := runlog.StackRef{Account: e.account, Region: region, Name: stack}
+	ref := addrs.StackRef{Account: e.account, Region: region, Name: stack}
 	h, err := e.Submit(ctx, request.Request{
 		Version: request.Version, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
 		Options: request.Options{ForceStatefulRecreation: true}, // The test's resources hold no data, so replacing them is safe.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -56,7 +57,7 @@ func NewBugReport(release, mode string, c *timeline.Timeline, report Report) Bug
 		Types: map[string]int{}, Causes: []SharedCause{},
 	}
 	runs := map[string]*timeline.Run{}
-	stacks := map[runlog.StackRef]bool{}
+	stacks := map[addrs.StackRef]bool{}
 	for _, r := range c.Runs {
 		runs[r.RunID] = r
 		if r.Kind != runlog.KindStack {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -60,7 +61,7 @@ func TestABugReportHasNothingFromTheTextsOfARun(t *testing.T) {
 		r := c.Runs[0]
 		r.Header = runlog.Header{
 			RunID: p.name, Root: p.name, Kind: runlog.KindStack, Command: runlog.CommandDeploy, Status: runlog.StatusClosed, Result: runlog.ResultFailed,
-			Stack: runlog.StackRef{Account: p.account, Region: rapid.SampledFrom([]string{"eu-west-1", p.name}).Draw(t, "region"), Name: p.stack},
+			Stack: addrs.StackRef{Account: p.account, Region: rapid.SampledFrom([]string{"eu-west-1", p.name}).Draw(t, "region"), Name: p.stack},
 			Owner: text, Cause: text, Audit: &runlog.Audit{Principal: text, Name: text}, Failure: &runlog.Failure{Summary: text, Detail: text, LogicalID: p.name},
 		}
 		if rapid.Bool().Draw(t, "refused") {

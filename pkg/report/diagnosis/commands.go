@@ -58,7 +58,7 @@ func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string 
 		}
 		return rd.slipway(slices.Concat([]string{command}, withoutStack, flags)...)
 	}
-	requested := collections.Map(audit.Stacks(h.Audit), func(s runlog.StackRef) string { return addrs.InCommand(s) })
+	requested := collections.Map(audit.Stacks(h.Audit), func(s addrs.StackRef) string { return addrs.InCommand(s) })
 	if rd.WithRequest == nil {
 		return line(requested...)
 	}
@@ -69,7 +69,7 @@ func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string 
 }
 
 // onStack builds the command line for a Slipway command on one stack, such as rollback.
-func (rd Reader) onStack(command string, stack runlog.StackRef, flags ...string) string {
+func (rd Reader) onStack(command string, stack addrs.StackRef, flags ...string) string {
 	return rd.slipway(append([]string{command, addrs.InCommand(addrs.Outermost(stack))}, flags...)...)
 }
 

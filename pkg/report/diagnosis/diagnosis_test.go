@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -158,7 +159,7 @@ func TestAnInterruptedRunIsDiagnosed(t *testing.T) {
 		"interrupted [slipway runs show r]": func(r *timeline.Run) { r.Abandoned, r.Command = true, runlog.CommandDestroy },
 	} {
 		c := timeline.New("r")
-		c.Runs[0].Header = runlog.Header{RunID: "r", Root: "r", Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "Shop~In"}}
+		c.Runs[0].Header = runlog.Header{RunID: "r", Root: "r", Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: "Shop~In"}}
 		c.Runs[0].Ops = []*timeline.Op{{Status: timeline.Unfinished, Error: &runlog.OpError{Kind: provider.KindConflict}}}
 		end(c.Runs[0])
 		if root := (Reader{}).Diagnose(c).Causes[0]; fmt.Sprint(root.Kind, " ", root.Commands) != want {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -30,7 +31,7 @@ type Evidence struct {
 // Service for an ECS service, or Encoded for an authorization failure.
 type Lead struct {
 	RunID string
-	Stack runlog.StackRef
+	Stack addrs.StackRef
 	// From and To are the start and the end of the operation.
 	From, To time.Time
 	// Function is the name of a custom resource's handler.

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
-var app = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
+var app = addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
 
 // watcher is a Tail that follows in-memory log groups. A read returns three events, or as many as it takes to make progress.
 type watcher struct {
@@ -46,7 +46,7 @@ func (w *watcher) deployed(names ...string) {
 	for _, name := range names {
 		groups = append(groups, Group{Stack: app, Name: name, Label: strings.ToUpper(name)})
 	}
-	w.Set(groups, func(runlog.StackRef) Reader { return w.read }, time.Now())
+	w.Set(groups, func(addrs.StackRef) Reader { return w.read }, time.Now())
 }
 
 func (w *watcher) read(_ context.Context, group string, since time.Time) ([]Event, bool, error) {

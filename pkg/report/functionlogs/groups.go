@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Source is a deployed resource, or a container of a task definition. Most resources have no logs.
@@ -23,11 +22,11 @@ type Source struct {
 }
 
 // Loader returns the state of a stack or a nested stack, or nil if the stack is not deployed.
-type Loader func(context.Context, runlog.StackRef) (*state.Record, error)
+type Loader func(context.Context, addrs.StackRef) (*state.Record, error)
 
 // Sources lists the resources of a stack and its nested stacks. rec is the stack's state, and path is the construct path of the outermost
 // stack, or "" if that is not known.
-func Sources(ctx context.Context, load Loader, stack runlog.StackRef, path string, rec *state.Record) (sources []Source, err error) {
+func Sources(ctx context.Context, load Loader, stack addrs.StackRef, path string, rec *state.Record) (sources []Source, err error) {
 	if rec == nil {
 		return nil, nil
 	}
@@ -86,7 +85,7 @@ func Select(sources []Source, address string) ([]Source, error) {
 		return nil, err
 	}
 	// chosen has the resources as if each were a nested stack, so that a resource is selected if any prefix of its name is in the set.
-	chosen := map[runlog.StackRef]bool{}
+	chosen := map[addrs.StackRef]bool{}
 	for _, r := range found {
 		chosen[asStack(r)] = true
 	}
@@ -136,7 +135,7 @@ func WithoutTraffic(sources []Source) []Source {
 	return quiet
 }
 
-func asStack(r addrs.Resource) runlog.StackRef {
+func asStack(r addrs.Resource) addrs.StackRef {
 	r.Stack.Name = state.NestedStackName(r.Stack.Name, r.LogicalID)
 	return r.Stack
 }
@@ -144,7 +143,7 @@ func asStack(r addrs.Resource) runlog.StackRef {
 // Group is a log group, with the labels for its events.
 type Group struct {
 	// Stack is the outermost stack that uses the log group, with the log group's region.
-	Stack runlog.StackRef
+	Stack addrs.StackRef
 	Name  string
 	// Label is the address of the only resource that writes to the log group. Otherwise it is the log group's own address, or its name.
 	Label string
@@ -188,7 +187,7 @@ func Groups(sources []Source) (groups []Group, hidden []string) {
 				hidden = append(hidden, label)
 				continue
 			}
-			stack := runlog.StackRef{Account: s.Stack.Account, Region: cmp.Or(l.Region, s.Stack.Region), Name: state.OutermostStack(s.Stack.Name)}
+			stack := addrs.StackRef{Account: s.Stack.Account, Region: cmp.Or(l.Region, s.Stack.Region), Name: state.OutermostStack(s.Stack.Name)}
 			added := Group{Stack: stack, Name: l.Group, writers: map[string][]string{}}
 			i, ok := index[added.key()]
 			if !ok {

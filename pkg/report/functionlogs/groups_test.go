@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // shop returns the resources of a stack with a nested stack. Their paths and properties have the forms that the CDK writes.
@@ -44,7 +44,7 @@ func shop(t *testing.T) []Source {
 		}
 		records[r.stack].Resources[r.id] = entry
 	}
-	load := func(_ context.Context, ref runlog.StackRef) (*state.Record, error) { return records[ref.Name], nil }
+	load := func(_ context.Context, ref addrs.StackRef) (*state.Record, error) { return records[ref.Name], nil }
 	sources, err := Sources(t.Context(), load, app, "App", records["App"])
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +126,7 @@ func TestFlowLogsAndTrailsAreReadOnlyIfTheyAreNamed(t *testing.T) {
 	for id, r := range rec.Resources {
 		r.SetConstructPath("App/Base/" + id + "/Resource")
 	}
-	all, err := Sources(t.Context(), nil, runlog.StackRef{Name: "App"}, "App", rec)
+	all, err := Sources(t.Context(), nil, addrs.StackRef{Name: "App"}, "App", rec)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const (
@@ -81,7 +81,7 @@ type Line struct {
 
 // Problem says that some log groups of a stack can't be read.
 type Problem struct {
-	Stack  runlog.StackRef
+	Stack  addrs.StackRef
 	Labels []string
 	// Groups has the names of the log groups.
 	Groups []string
@@ -132,13 +132,13 @@ type position struct {
 }
 
 // Set replaces the log groups that are read. A new group is read from the given time, and the others keep their positions.
-func (t *Tail) Set(groups []Group, reader func(runlog.StackRef) Reader, since time.Time) {
+func (t *Tail) Set(groups []Group, reader func(addrs.StackRef) Reader, since time.Time) {
 	known := map[groupKey]*position{}
 	for _, p := range t.groups {
 		known[p.key()] = p
 	}
 	since = since.Truncate(time.Millisecond)
-	readers := map[runlog.StackRef]Reader{}
+	readers := map[addrs.StackRef]Reader{}
 	t.groups = nil
 	for _, g := range groups {
 		p := known[g.key()]

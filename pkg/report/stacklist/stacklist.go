@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Entry summarizes one deployed stack. It contains no property or output values from the stack's state.
@@ -45,7 +45,7 @@ type List struct {
 const concurrentReads = 16
 
 // Describe reads the state, the lock and the history of each stack. It leaves out a stack that has been destroyed since it was listed.
-func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs, stacks []runlog.StateAddress) ([]Entry, error) {
+func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs, stacks []addrs.StateAddress) ([]Entry, error) {
 	entries := make([]Entry, len(stacks))
 	var group errgroup.Group
 	group.SetLimit(concurrentReads)
@@ -62,7 +62,7 @@ func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs
 	return slices.DeleteFunc(entries, func(e Entry) bool { return e.Stack == "" }), err
 }
 
-func describe(ctx context.Context, files stackstate.Files, ref runlog.StackRef) (Entry, error) {
+func describe(ctx context.Context, files stackstate.Files, ref addrs.StackRef) (Entry, error) {
 	e := Entry{Stack: ref.Name, Account: ref.Account, Region: ref.Region, StatePrefix: files.Prefix()}
 	rec, _, err := files.Load(ctx)
 	var newer *state.VersionError

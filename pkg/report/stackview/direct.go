@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -132,7 +133,7 @@ func (r Reader) addDetails(ctx context.Context, run *DirectRun) error {
 	for _, e := range events {
 		of := rights
 		if e.Stack != "" { // The event of a deployment may be about one of its stacks.
-			of = r.rights(runlog.StackRef{Account: e.Account, Region: e.Region, Name: state.OutermostStack(e.Stack)})
+			of = r.rights(addrs.StackRef{Account: e.Account, Region: e.Region, Name: state.OutermostStack(e.Stack)})
 		}
 		if !of.Values {
 			e.Message = ""

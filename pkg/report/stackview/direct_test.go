@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -16,7 +17,7 @@ func TestTheErrorsOfADirectRunNeedTheRightToReadValues(t *testing.T) {
 	failure := &runlog.Failure{Summary: "creating Db failed", Detail: "hunter2 is invalid"}
 	failed := &runlog.OpError{Message: failure.Detail}
 	h := runlog.Header{
-		RunID: "r1", Root: "r1", Kind: runlog.KindStack, Stack: runlog.StackRef{Name: "web"}, Status: runlog.StatusOpen, Result: runlog.ResultFailed,
+		RunID: "r1", Root: "r1", Kind: runlog.KindStack, Stack: addrs.StackRef{Name: "web"}, Status: runlog.StatusOpen, Result: runlog.ResultFailed,
 		Failure: failure, Diagnostics: diag.Diagnostics{{Severity: diag.Error, Detail: failure.Detail}},
 	}
 	if _, err := log.CreateRun(ctx, h); err != nil {
@@ -29,7 +30,7 @@ func TestTheErrorsOfADirectRunNeedTheRightToReadValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, rights := range []Rights{{}, {Names: true}, {Names: true, Values: true}} {
-		r := Reader{DirectLog: log, Access: func(runlog.StackRef) Rights { return rights }}
+		r := Reader{DirectLog: log, Access: func(addrs.StackRef) Rights { return rights }}
 		response, err := r.Read(ctx, Query{Subject: DirectDeployment, Runs: []string{"r1"}})
 		body, _ := json.Marshal(response)
 		has := func(text string) bool { return strings.Contains(string(body), text) }

@@ -4,19 +4,19 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Source responds to queries. It is Reader.Read, or a request to a control plane.
 type Source func(context.Context, Query) (Response, error)
 
 // Resources returns the deployed resources of an outermost stack and its nested stacks.
-func (read Source) Resources(ctx context.Context, stack runlog.StackRef) (list []moves.Resource, _ error) {
+func (read Source) Resources(ctx context.Context, stack addrs.StackRef) (list []moves.Resource, _ error) {
 	names := []string{stack.Name}
 	for i := 0; i < len(names); i++ {
-		ref := runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: names[i]}
-		response, err := read(ctx, Query{Subject: Details, Stacks: []runlog.StackRef{ref}})
+		ref := addrs.StackRef{Account: stack.Account, Region: stack.Region, Name: names[i]}
+		response, err := read(ctx, Query{Subject: Details, Stacks: []addrs.StackRef{ref}})
 		if err != nil {
 			return nil, err
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // groups returns the stack groups (named sets of stacks), without the stacks' IAM roles. It omits a group if the caller may not see one of
@@ -42,9 +42,9 @@ func (r Reader) groups(ctx context.Context, name string) (visible []stackgroup.G
 
 // groupNames reads the index of stack groups and maps each stack to its group's name. It ignores errors, because the list of stacks is
 // still useful without group names.
-func (r Reader) groupNames(ctx context.Context) map[runlog.StackRef]string {
+func (r Reader) groupNames(ctx context.Context) map[addrs.StackRef]string {
 	all, _ := stackgroup.Index{Objects: r.States.Objects, States: r.bucket()}.Read(ctx)
-	names := map[runlog.StackRef]string{}
+	names := map[addrs.StackRef]string{}
 	for _, g := range all.Sorted() {
 		for _, e := range g.Stacks {
 			names[e.StackRef] = g.Name

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Listing is the response to a List query.
@@ -19,14 +19,14 @@ type Listing struct {
 	// Stacks lists the top-level stacks that have state or a lock.
 	Stacks []Entry `json:"stacks"`
 	// Admitted is the subset of Query.Stacks that the caller may see.
-	Admitted []runlog.StackRef `json:"admitted,omitempty"`
+	Admitted []addrs.StackRef `json:"admitted,omitempty"`
 	// Approves lists the stacks whose runs the caller may approve.
-	Approves []runlog.StackRef `json:"approves,omitempty"`
+	Approves []addrs.StackRef `json:"approves,omitempty"`
 }
 
 // Entry holds the information about a stack that is available without reading its state.
 type Entry struct {
-	runlog.StackRef
+	addrs.StackRef
 	// Group is the name of the stack's group or preview.
 	Group string `json:"group,omitempty"`
 	// ETag and Modified describe the state file. They are empty if the stack has no state.
@@ -63,7 +63,7 @@ func entryOf(l stackstate.Listed) Entry {
 	return e
 }
 
-func (r Reader) list(ctx context.Context, named []runlog.StackRef) (_ *Listing, complete bool, err error) {
+func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, complete bool, err error) {
 	all, err := r.bucket().Inventory(ctx, r.Accounts)
 	if err != nil {
 		return nil, false, err
@@ -119,8 +119,8 @@ func (e *Entry) readLock(ctx context.Context, files stackstate.Files) {
 	}
 }
 
-func (r Reader) check(ctx context.Context, refs []runlog.StackRef) []Entry {
-	refs = slices.DeleteFunc(slices.Clone(refs), func(ref runlog.StackRef) bool { return !r.rights(ref).Names })
+func (r Reader) check(ctx context.Context, refs []addrs.StackRef) []Entry {
+	refs = slices.DeleteFunc(slices.Clone(refs), func(ref addrs.StackRef) bool { return !r.rights(ref).Names })
 	found := make([]Entry, len(refs))
 	each(len(refs), func(i int) {
 		files, rights, err := r.open(ctx, refs[i])

@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -74,7 +73,7 @@ type Import struct {
 	Output bool `json:"output,omitempty"`
 	// Stack is the stack at the other end of the import. In Stack.Imports it is the stack that provides the value. In ImportedBy.Imports it
 	// is the stack that reads the value. It is nil if the caller may not see that stack.
-	Stack *runlog.StackRef `json:"stack,omitempty"`
+	Stack *addrs.StackRef `json:"stack,omitempty"`
 }
 
 // ImportedBy is the response to an Importers query.
@@ -84,7 +83,7 @@ type ImportedBy struct {
 	Unread int `json:"unread,omitempty"`
 }
 
-func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
+func (r Reader) details(ctx context.Context, ref addrs.StackRef) (*Stack, error) {
 	files, rights, err := r.open(ctx, ref)
 	if err != nil {
 		return nil, err
@@ -196,8 +195,8 @@ func (s *Stack) withholdValues() {
 }
 
 // visible returns a stack if the caller may see it, and otherwise nil.
-func (r Reader) visible(account, region, name string) *runlog.StackRef {
-	if ref := (runlog.StackRef{Account: account, Region: partition.Region(region), Name: name}); r.rights(ref).Names {
+func (r Reader) visible(account, region, name string) *addrs.StackRef {
+	if ref := (addrs.StackRef{Account: account, Region: partition.Region(region), Name: name}); r.rights(ref).Names {
 		return &ref
 	}
 	return nil
@@ -252,7 +251,7 @@ func text(v any) string {
 
 // importers finds the stacks that import values from the given stack. Imports are not indexed, so it reads the state of every stack in the
 // account.
-func (r Reader) importers(ctx context.Context, ref runlog.StackRef) (*ImportedBy, error) {
+func (r Reader) importers(ctx context.Context, ref addrs.StackRef) (*ImportedBy, error) {
 	files, _, err := r.open(ctx, ref)
 	if err != nil {
 		return nil, err

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -61,10 +62,10 @@ const concurrentReads = 32
 
 // Query is a request to a Reader.
 type Query struct {
-	Subject Subject           `json:"subject"`
-	Stacks  []runlog.StackRef `json:"stacks,omitempty"`
-	Runs    []string          `json:"runs,omitempty"`
-	Group   string            `json:"group,omitempty"`
+	Subject Subject          `json:"subject"`
+	Stacks  []addrs.StackRef `json:"stacks,omitempty"`
+	Runs    []string         `json:"runs,omitempty"`
+	Group   string           `json:"group,omitempty"`
 }
 
 // Response is the result of a Query.
@@ -108,7 +109,7 @@ type Reader struct {
 	// Plans returns the plans of a run. Set it to run.Engine.PlanViews.
 	Plans func(ctx context.Context, runID string) ([]plan.StackView, error)
 	// Access returns the caller's rights for a top-level stack. If Access is nil, the caller may see everything.
-	Access func(runlog.StackRef) Rights
+	Access func(addrs.StackRef) Rights
 	// Caller is the aws:userid of a control plane's caller.
 	Caller string
 	// Accounts caches the account that each state file belongs to. It may be nil.
@@ -152,7 +153,7 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 
 func (r Reader) bucket() stackstate.Bucket { return stackstate.New(r.States, r.Log) }
 
-func (r Reader) rights(ref runlog.StackRef) Rights {
+func (r Reader) rights(ref addrs.StackRef) Rights {
 	if r.Access == nil {
 		return Rights{Names: true, Values: true}
 	}
@@ -162,7 +163,7 @@ func (r Reader) rights(ref runlog.StackRef) Rights {
 
 // open returns the files of a stack that the caller may see. If access is denied, the error does not reveal whether the
 // stack exists.
-func (r Reader) open(ctx context.Context, ref runlog.StackRef) (stackstate.Files, Rights, error) {
+func (r Reader) open(ctx context.Context, ref addrs.StackRef) (stackstate.Files, Rights, error) {
 	rights := r.rights(ref)
 	switch {
 	case ref.Name == "" || strings.Contains(ref.Account+ref.Region+ref.Name, "/"):

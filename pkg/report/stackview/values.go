@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -84,7 +85,7 @@ func parametersOf(gen state.Generation, declared *template.Template) []Value {
 }
 
 // templateText returns the template that produced a stack's state, or "" if it is not stored.
-func (r Reader) templateText(ctx context.Context, ref runlog.StackRef) (string, error) {
+func (r Reader) templateText(ctx context.Context, ref addrs.StackRef) (string, error) {
 	files, rights, err := r.open(ctx, ref)
 	if err != nil {
 		return "", err
@@ -151,7 +152,7 @@ func (r Reader) changesOf(ctx context.Context, runID string) ([]diff.Change, err
 		return nil, fmt.Errorf("reading the plan of run %s: %w", runID, err)
 	}
 	for _, v := range views {
-		if v.Stack == "" || h.Stack == (runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
+		if v.Stack == "" || h.Stack == (addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
 			return v.Changes, nil
 		}
 	}

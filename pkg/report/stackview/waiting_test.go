@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -40,7 +41,7 @@ func TestWhoMayReadAPlanThatWaitsForAnApproval(t *testing.T) {
 		{"an invalid run ID", "AIDAOPS", "../runs/root", both, both, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			r := Reader{Log: log, Objects: objects, Caller: c.caller, Access: func(s runlog.StackRef) Rights {
+			r := Reader{Log: log, Objects: objects, Caller: c.caller, Access: func(s addrs.StackRef) Rights {
 				return Rights{Names: slices.Contains(c.names, s.Name), Values: slices.Contains(c.values, s.Name)}
 			}}
 

@@ -106,7 +106,7 @@ func (c *Timeline) Stacks() *addrs.Set {
 
 // name returns the text to display for the resource or stack that the operation works on. If two stacks that are deployed together have the
 // same name, each is shown as "account/region/name".
-func (op *Op) name(in runlog.StackRef) string {
+func (op *Op) name(in addrs.StackRef) string {
 	if stack, ok := addrs.OfOperation(op.ID); ok {
 		return stack.String()
 	}
@@ -199,7 +199,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Origin = cmp.Or(e.Origin, op.Origin)
 	op.PhysicalID = cmp.Or(e.PhysicalID, op.PhysicalID)
 	op.Child = cmp.Or(e.ChildRun, op.Child)
-	op.Name = op.name(addrs.OfEvent(e))
+	op.Name = op.name(runlog.StackOf(e))
 	op.Status = status
 	if e.Type != runlog.OpStarted || e.Attempt > op.Attempt { // The start of an attempt sorts after its progress.
 		op.Message = e.Message

@@ -4,14 +4,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 var (
-	dev   = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Dev-Data"}
-	prod  = runlog.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Prod-Data"}
-	inner = runlog.StackRef{Account: dev.Account, Region: dev.Region, Name: "Dev-Data~Kid"}
+	dev   = StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Dev-Data"}
+	prod  = StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Prod-Data"}
+	inner = StackRef{Account: dev.Account, Region: dev.Region, Name: "Dev-Data~Kid"}
 
 	devResources = []Resource{
 		{dev, "Dev/Data", "Orders47", "Dev/Data/Orders/Resource"},
@@ -23,7 +21,7 @@ var (
 )
 
 func TestEveryPrintedStackAddressIsParsed(t *testing.T) {
-	elsewhere := runlog.StackRef{Account: dev.Account, Region: "us-gov-west-1", Name: dev.Name}
+	elsewhere := StackRef{Account: dev.Account, Region: "us-gov-west-1", Name: dev.Name}
 	for _, set := range []*Set{Of(dev), Of(dev, prod), Of(dev, prod, elsewhere)} {
 		for _, text := range []string{set.Label(dev), set.Key(dev), dev.String(), "Dev/Data", dev.Account + "/Dev/Data", Title(inner.Name), inner.Name} {
 			if a := ParseStack(text); !a.Matches(dev, "Dev/Data") || a.Matches(prod, "Prod/Data") {

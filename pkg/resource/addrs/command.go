@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // InCommand returns the words that name stacks in a command that a message advises, quoted for a shell.
@@ -13,7 +12,7 @@ import (
 // Each word is a whole address, such as 111122223333/eu-west-1/Shop. The code that writes a message can't know what a bare name will mean
 // to its reader: that depends on the app, the credentials and the mode, and a run's messages are stored for other readers. The region is
 // never written as --region, because that flag also says where the control plane is.
-func InCommand(stacks ...runlog.StackRef) string {
+func InCommand(stacks ...StackRef) string {
 	var words []string
 	for _, s := range stacks {
 		// An address leaves out an account or region that is not known, and it can't have a region without an account.
@@ -26,7 +25,7 @@ func InCommand(stacks ...runlog.StackRef) string {
 }
 
 // Outermost returns the stack that contains a nested stack at any depth, or the stack itself if it is not nested.
-func Outermost(stack runlog.StackRef) runlog.StackRef {
+func Outermost(stack StackRef) StackRef {
 	stack.Name, _, _ = strings.Cut(stack.Name, "~")
 	return stack
 }

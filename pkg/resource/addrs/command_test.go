@@ -1,14 +1,10 @@
 package addrs
 
-import (
-	"testing"
-
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-)
+import "testing"
 
 func TestACommandNamesAStackByAllThatIsKnown(t *testing.T) {
 	const account = "111122223333"
-	for stack, want := range map[runlog.StackRef]string{
+	for stack, want := range map[StackRef]string{
 		{Account: account, Region: "eu-west-1", Name: "Shop"}:       "111122223333/eu-west-1/Shop",
 		{Account: account, Region: "eu-west-1", Name: "Shop~Inner"}: "'111122223333/eu-west-1/Shop~Inner'",
 		{Account: account, Name: "Shop"}:                            "111122223333/Shop",

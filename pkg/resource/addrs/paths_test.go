@@ -1,10 +1,6 @@
 package addrs
 
-import (
-	"testing"
-
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-)
+import "testing"
 
 func TestAResourceIsNamedWithoutThePathOfItsStack(t *testing.T) {
 	for _, c := range []struct{ stack, id, path, want string }{
@@ -25,7 +21,7 @@ func TestAResourceIsNamedWithoutThePathOfItsStack(t *testing.T) {
 }
 
 func TestEveryNameOfAResourceInAStageIsAccepted(t *testing.T) {
-	stack := runlog.StackRef{Name: "Dev-Data"}
+	stack := StackRef{Name: "Dev-Data"}
 	orders := Resource{Stack: stack, LogicalID: "OrdersA9B65338", Path: "Dev/Data/Orders/Resource"}
 	namesake := Resource{Stack: stack, LogicalID: "Data", Path: "Dev/Data/Data"}
 	list := []Resource{orders, namesake}

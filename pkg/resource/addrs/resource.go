@@ -7,13 +7,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Resource holds all the names by which a user can refer to a resource.
 type Resource struct {
 	// Stack is the stack that has the resource. The name of a nested stack is "Parent~Inner".
-	Stack runlog.StackRef
+	Stack StackRef
 	// StackPath is the construct path of the outermost stack, or "" if it is not known.
 	StackPath string
 	LogicalID string

@@ -1,22 +1,18 @@
 package addrs
 
-import (
-	"testing"
-
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
-)
+import "testing"
 
 func TestTheAccountIsShownOnlyAmongSeveral(t *testing.T) {
-	web := runlog.StackRef{Account: "1", Region: "us", Name: "web"}
-	api := runlog.StackRef{Account: "2", Region: "us", Name: "api"}
-	europe := runlog.StackRef{Account: "1", Region: "eu", Name: "web"}
+	web := StackRef{Account: "1", Region: "us", Name: "web"}
+	api := StackRef{Account: "2", Region: "us", Name: "api"}
+	europe := StackRef{Account: "1", Region: "eu", Name: "web"}
 	for _, c := range []struct {
 		name                    string
 		set                     *Set
 		label, environment, key string
 	}{
 		{"one stack, added twice", Of(web, web), "web", "us", "web"},
-		{"a stack without an account does not count", Of(web, runlog.StackRef{Name: "web"}), "web", "us", "web"},
+		{"a stack without an account does not count", Of(web, StackRef{Name: "web"}), "web", "us", "web"},
 		{"two regions", Of(web, europe), "web", "us", "1/us/web"},
 		{"two accounts", Of(web, api), "1/web", "1, us", "web"},
 		{"two accounts and two regions", Of(web, api, europe), "1/us/web", "1, us", "1/us/web"},

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Stack is a parsed stack address. Account and Region are empty if the address does not have them.
@@ -62,7 +61,7 @@ func (a Stack) DefaultName() string {
 
 // Matches reports whether the address refers to the given stack or to one of its nested stacks. The aliases are the stack's construct path
 // and artifact ID. If the stack's account or region is empty, that field matches any value.
-func (a Stack) Matches(stack runlog.StackRef, aliases ...string) bool {
+func (a Stack) Matches(stack StackRef, aliases ...string) bool {
 	named := a.Name == stack.Name
 	for _, alias := range aliases {
 		named = named || a.Name == alias

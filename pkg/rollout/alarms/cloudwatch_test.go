@@ -18,7 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 var since = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -160,7 +160,7 @@ func TestOnlyADenialIsPermanent(t *testing.T) {
 		config := func(_, region string) aws.Config {
 			return aws.Config{Region: region, HTTPClient: code, RetryMaxAttempts: 1}
 		}
-		read := Reader(config, acting.Acting{Stack: runlog.StackRef{Account: "111111111111", Region: "eu-west-1"}})
+		read := Reader(config, acting.Acting{Stack: addrs.StackRef{Account: "111111111111", Region: "eu-west-1"}})
 		_, err := read(t.Context(), []string{"metric"}, since)
 		list, denied := errors.AsType[diag.Diagnostics](err)
 		if err == nil || denied != permanent || denied && !strings.Contains(list[0].Next, "cloudwatch:DescribeAlarmHistory") {

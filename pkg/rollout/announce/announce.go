@@ -5,7 +5,7 @@ package announce
 import (
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // PlanLocation is an account and a region.
@@ -25,7 +25,7 @@ type Notice struct {
 	Until   time.Time    `json:"until"`
 	Plans   []NoticePlan `json:"plans"`
 	// Stacks are the rollout's stacks, for the attributes of the message.
-	Stacks []runlog.StackRef `json:"-"`
+	Stacks []addrs.StackRef `json:"-"`
 }
 
 // NoticePlan is the part of a step's plan that is included in a Notice.
@@ -52,7 +52,7 @@ type Outcome struct {
 	// Reason is the code of the failure, such as "alarm_fired".
 	Reason string `json:"reason,omitempty"`
 	// Stacks are the stacks of the rollout or of the reverted environment, for the attributes of the message.
-	Stacks []runlog.StackRef `json:"-"`
+	Stacks []addrs.StackRef `json:"-"`
 }
 
 // ReasonSuperseded is the Outcome.Reason of a rollout whose place a newer one has taken. Its result is PARTIAL.

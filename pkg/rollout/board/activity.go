@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -29,7 +30,7 @@ func (r *reader) activities(f followed, columns []eventlog.Environment, newest b
 	}
 
 	// An approval and a retry are for the whole step, so a freeze of one of its environments counts for all of them.
-	var stacks []runlog.StackRef
+	var stacks []addrs.StackRef
 	for _, e := range slices.Concat(f.Environments, columns) {
 		if _, has := found[e.Name]; has {
 			stacks = append(stacks, e.Stacks...)

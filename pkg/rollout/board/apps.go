@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // app has the versions and the rollouts that are connected by the stacks that the caller may see.
@@ -41,15 +41,15 @@ func (g groups) join(element string, others ...string) {
 	}
 }
 
-func stacksOf(d versions.Deployed) []runlog.StackRef {
-	return collections.Map(d.Stacks, func(name string) runlog.StackRef {
-		return runlog.StackRef{Account: d.Account, Region: d.Region, Name: name}
+func stacksOf(d versions.Deployed) []addrs.StackRef {
+	return collections.Map(d.Stacks, func(name string) addrs.StackRef {
+		return addrs.StackRef{Account: d.Account, Region: d.Region, Name: name}
 	})
 }
 
 // visible returns an environment's stacks that the caller may see.
-func (r *reader) visible(e eventlog.Environment) []runlog.StackRef {
-	return slices.DeleteFunc(slices.Clone(e.Stacks), func(s runlog.StackRef) bool { return !r.Sees(s) })
+func (r *reader) visible(e eventlog.Environment) []addrs.StackRef {
+	return slices.DeleteFunc(slices.Clone(e.Stacks), func(s addrs.StackRef) bool { return !r.Sees(s) })
 }
 
 // apps groups the versions and the rollouts. An entry without stacks, as release 0.10.0 wrote it, belongs to the app that has its version.
@@ -57,7 +57,7 @@ func (r *reader) apps(entries []eventlog.Entry) []*app {
 	g := groups{}
 	var known []string
 	for _, d := range r.Versions {
-		g.join(d.Version, slices.Concat(d.Earlier, d.Reverted, collections.Map(stacksOf(d), runlog.StackRef.String))...)
+		g.join(d.Version, slices.Concat(d.Earlier, d.Reverted, collections.Map(stacksOf(d), addrs.StackRef.String))...)
 		known = append(known, d.Version)
 	}
 	for _, e := range entries {
@@ -94,7 +94,7 @@ func (r *reader) apps(entries []eventlog.Entry) []*app {
 // environments returns the columns of an app, with the stacks that the caller may see. Those of its newest flow come first.
 func (r *reader) environments(a *app) []eventlog.Environment {
 	var list []eventlog.Environment
-	add := func(name string, stacks []runlog.StackRef) {
+	add := func(name string, stacks []addrs.StackRef) {
 		i := slices.IndexFunc(list, func(e eventlog.Environment) bool { return e.Name == name })
 		if i < 0 {
 			i = len(list)

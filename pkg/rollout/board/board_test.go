@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -30,7 +31,7 @@ func addRollout(t *testing.T, log eventlog.Log, id string, stacks []string, even
 	for _, name := range []string{"development", "production"} {
 		e := eventlog.Environment{Name: name}
 		for _, stack := range stacks {
-			e.Stacks = append(e.Stacks, runlog.StackRef{Account: name, Name: stack})
+			e.Stacks = append(e.Stacks, addrs.StackRef{Account: name, Name: stack})
 		}
 		started.Environments = append(started.Environments, e)
 	}
@@ -95,12 +96,12 @@ func TestRolloutsThatShareAStackAreOneApp(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		covers func(runlog.StackRef) bool
+		covers func(addrs.StackRef) bool
 		want   string
 	}{
 		"all stacks":      {nil, "[development production][data shop][other]"},
-		"one stack":       {func(s runlog.StackRef) bool { return s.Name == "shop" }, "[development production][shop]"},
-		"one environment": {func(s runlog.StackRef) bool { return s.Account == "development" }, "[development][data shop][other]"},
+		"one stack":       {func(s addrs.StackRef) bool { return s.Name == "shop" }, "[development production][shop]"},
+		"one environment": {func(s addrs.StackRef) bool { return s.Account == "development" }, "[development][data shop][other]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, err := Read(t.Context(), Source{Viewer: Viewer{Covers: test.covers}, Log: log, Now: now})

@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // appsAtOnce limits for how many apps the events are read concurrently.
@@ -21,7 +21,7 @@ const appsAtOnce = 16
 // Viewer is the caller for whom a board is read. The zero value sees every stack, and no freeze binds it.
 type Viewer struct {
 	// Covers reports whether the caller may see a stack. If it is nil, the caller sees all stacks.
-	Covers func(runlog.StackRef) bool
+	Covers func(addrs.StackRef) bool
 	// Principal is the caller's aws:userid.
 	Principal string
 	// Freezes are those of the admission policy.
@@ -31,7 +31,7 @@ type Viewer struct {
 }
 
 // Sees reports whether the caller may see a stack.
-func (v Viewer) Sees(stack runlog.StackRef) bool { return v.Covers == nil || v.Covers(stack) }
+func (v Viewer) Sees(stack addrs.StackRef) bool { return v.Covers == nil || v.Covers(stack) }
 
 // Source is what a board is built from.
 type Source struct {

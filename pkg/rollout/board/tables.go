@@ -6,10 +6,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // board arranges the apps in tables. It leaves out an app that runs nowhere and has nothing to report, such as a destroyed one.
@@ -83,8 +83,8 @@ func isArriving(v Running, activities []Activity) bool {
 	return v.Status == versions.StatusIncomplete && slices.ContainsFunc(activities, deploys)
 }
 
-func namesOf(stacks []runlog.StackRef) []string {
-	return collections.Map(stacks, func(s runlog.StackRef) string { return s.Name })
+func namesOf(stacks []addrs.StackRef) []string {
+	return collections.Map(stacks, func(s addrs.StackRef) string { return s.Name })
 }
 
 // rank is greater for a newer rollout. It is 0 for one that the index no longer has.

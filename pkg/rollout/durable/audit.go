@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -20,7 +21,7 @@ import (
 )
 
 // auditOf returns the audit record of a step on some stacks, for which no request was built.
-func (t *turn) auditOf(stacks []runlog.StackRef) *runlog.Audit {
+func (t *turn) auditOf(stacks []addrs.StackRef) *runlog.Audit {
 	origin := t.order.Origin
 	a := &runlog.Audit{Rollout: t.order.ID, Assembly: origin.Assembly, Commit: origin.Commit, SourceURL: origin.SourceURL}
 	a.Name, a.Principal = t.identify(t.order.Caller)
@@ -45,7 +46,7 @@ func (t *turn) auditOfWork(w Work) *runlog.Audit {
 }
 
 // fewEnough returns as many stacks as a record can name.
-func fewEnough(stacks []runlog.StackRef) []runlog.StackRef {
+func fewEnough(stacks []addrs.StackRef) []addrs.StackRef {
 	return stacks[:min(len(stacks), audit.MaxStacks)]
 }
 
@@ -59,7 +60,7 @@ func (t *turn) identify(who string) (name, principal string) {
 
 // reviewOf returns the decision of an ApprovalDecided event as a review of some stacks. It reads the stored decision, in which a control
 // plane has set the approver.
-func (t *turn) reviewOf(ctx context.Context, decided eventlog.Event, stacks []runlog.StackRef) (runlog.Review, error) {
+func (t *turn) reviewOf(ctx context.Context, decided eventlog.Event, stacks []addrs.StackRef) (runlog.Review, error) {
 	d, _, err := read[spec.Decision](ctx, t.Engine, decisionKey(t.order.ID, decided.Data.Reply))
 	if err != nil {
 		return runlog.Review{}, err
@@ -124,9 +125,9 @@ func (t *turn) releases(request rollout.Data, j job) bool {
 func (t *turn) rejectionOf(ctx context.Context, decided eventlog.Event) (refusal, error) {
 	plans := slices.DeleteFunc(slices.Clone(t.j.Plans), func(p stepPlan) bool { return p.Reply != decided.Data.Reply })
 	r := refusal{Command: runlog.CommandDestroy}
-	var stacks []runlog.StackRef
+	var stacks []addrs.StackRef
 	for _, p := range plans {
-		stacks = append(stacks, slices.DeleteFunc(slices.Clone(p.Stacks), func(s runlog.StackRef) bool { return slices.Contains(stacks, s) })...)
+		stacks = append(stacks, slices.DeleteFunc(slices.Clone(p.Stacks), func(s addrs.StackRef) bool { return slices.Contains(stacks, s) })...)
 		if p.Step.StepType != spec.DestroyType {
 			r.Command = runlog.CommandDeploy
 		}

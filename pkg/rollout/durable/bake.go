@@ -13,12 +13,12 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/flowcheck"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // defaultBakeInterval is the interval at which a bake step reads its alarms, unless the step sets another interval.
@@ -228,7 +228,7 @@ func (t *turn) alarmsOf(ctx context.Context, w Work, named []alarmRef) ([]watche
 }
 
 // alarmsIn runs the callback for each alarm of a stack and of its nested stacks.
-func (t *turn) alarmsIn(ctx context.Context, stack runlog.StackRef, found func(name string, scales bool)) error {
+func (t *turn) alarmsIn(ctx context.Context, stack addrs.StackRef, found func(name string, scales bool)) error {
 	f, err := t.readStackTree(ctx, stack)
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		rec := f[name].record

@@ -11,21 +11,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Begin stores a new rollout. It fails if the rollout's event receiver, or any of its functions or policies, can't be used. It is
 // idempotent, and reports a rejection as diag.Diagnostics.
 func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
-	return e.BeginAmong(ctx, o, secrets, func(runlog.StackRef) bool { return true })
+	return e.BeginAmong(ctx, o, secrets, func(addrs.StackRef) bool { return true })
 }
 
 // BeginAmong is Begin for a caller whose admission rules cover only some stacks. A revert chooses among the apps that have such a stack.
-func (e *Engine) BeginAmong(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) error {
+func (e *Engine) BeginAmong(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(addrs.StackRef) bool) error {
 	stored, err := e.readOrder(ctx, o.ID)
 	if err == nil && stored == nil {
 		stored, err = e.create(ctx, o, secrets, covered)
@@ -51,7 +51,7 @@ const maxSubjectLength = 200
 
 // create fills in the remaining fields of o, the definition of a new rollout. It stores the definition together with the app version to
 // deploy, and returns the stored definition.
-func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) (*spec.Order, error) {
+func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(addrs.StackRef) bool) (*spec.Order, error) {
 	o.Start = spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
 	o.Origin.SourceURL = audit.SourceURL(o.Origin.SourceURL)
@@ -161,7 +161,7 @@ func hasBegun(events []eventlog.Event) bool {
 }
 
 // prepareRevert computes the deployments that return the environments in o.Revert to an earlier version.
-func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order, covered func(runlog.StackRef) bool) error {
+func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order, covered func(addrs.StackRef) bool) error {
 	o.Drivers = nil
 	o.Functions = nil
 	o.Policies = nil

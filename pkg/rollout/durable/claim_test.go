@@ -9,13 +9,14 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
+var contested = addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "Web"}
 
 // claimAs reserves the test's stack for a new run, on behalf of the rollout with the given rank. Ranks order rollouts by age: a newer
 // rollout has a higher rank. claimAs returns the new run's ID, and the IDs of the earlier runs that it must wait for.

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -42,7 +43,7 @@ func (e *Engine) readOrder(ctx context.Context, id string) (*spec.Order, error) 
 const ordersAtOnce = 16
 
 // Latest returns the ID of the newest rollout that has a covered stack, or "" if there is none.
-func (e *Engine) Latest(ctx context.Context, covered func(runlog.StackRef) bool) (string, error) {
+func (e *Engine) Latest(ctx context.Context, covered func(addrs.StackRef) bool) (string, error) {
 	ids, err := e.log().IDs(ctx)
 	if err != nil {
 		return "", err

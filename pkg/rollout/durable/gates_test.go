@@ -10,13 +10,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func refused(t *testing.T, err error, why string) {
@@ -149,7 +149,7 @@ func TestTheMessageToApproversAgreesWithThePlan(t *testing.T) {
 		var notice announce.Notice
 		w.engine.Notify = func(_ context.Context, n announce.Notice) { notice = n }
 		j := &replayLog{}
-		j.Plans = []stepPlan{{Run: "plan-run", Stacks: []runlog.StackRef{{Name: "Data"}}}}
+		j.Plans = []stepPlan{{Run: "plan-run", Stacks: []addrs.StackRef{{Name: "Data"}}}}
 		w.must((&turn{Engine: w.engine, order: w.order, j: j}).announce(t.Context(), eventlog.Event{}))
 		if want := "1 to leave in AWS, 1 in the state only"; len(notice.Plans) != 1 || notice.Plans[0].Summary != want {
 			t.Errorf("the notice has the plans %+v, want the summary %q", notice.Plans, want)

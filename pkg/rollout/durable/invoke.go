@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/child"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // maxFunctionOutput is the size limit of a function's response, in bytes. It is small because the response is stored, and is read again
@@ -78,7 +78,7 @@ type Accounts func(account, region string) aws.Config
 func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string) Function {
 	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
 	return func(ctx context.Context, input []byte) ([]byte, error) {
-		ctx = acting.With(ctx, acting.Acting{Role: role, RunID: rollout, Stack: runlog.StackRef{Account: function.AccountID, Region: function.Region, Name: "rollout"}})
+		ctx = acting.With(ctx, acting.Acting{Role: role, RunID: rollout, Stack: addrs.StackRef{Account: function.AccountID, Region: function.Region, Name: "rollout"}})
 		var out *lambda.InvokeOutput
 		err := untilAccepted(ctx, clock.Real{}, func() (err error) {
 			out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: aws.String(function.String()), Payload: input})

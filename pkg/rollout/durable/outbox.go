@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -79,7 +80,7 @@ func (t *turn) announceOutcome(ctx context.Context, e eventlog.Event) {
 }
 
 // stacksIn returns the rollout's stacks in an environment, or in all environments if the name is empty.
-func (t *turn) stacksIn(environment string) (stacks []runlog.StackRef) {
+func (t *turn) stacksIn(environment string) (stacks []addrs.StackRef) {
 	for _, target := range t.order.Targets() {
 		if environment == "" || target.Environment == environment {
 			stacks = append(stacks, target.Place)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -16,8 +17,8 @@ type outcome struct {
 
 // outcomes returns the outcome of each stack that the deployment h has reached. Each stack has a child run of its own, so some stacks can
 // succeed even if the deployment fails.
-func (t *turn) outcomes(ctx context.Context, w Work, h runlog.Header) (map[runlog.StackRef]outcome, error) {
-	all := map[runlog.StackRef]outcome{}
+func (t *turn) outcomes(ctx context.Context, w Work, h runlog.Header) (map[addrs.StackRef]outcome, error) {
+	all := map[addrs.StackRef]outcome{}
 	if wasSuperseded(h) {
 		return all, nil
 	}

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // With "supersede: true" in its flow, a step that waits for its requireApproval is overtaken once a newer rollout, other than a revert,
@@ -48,8 +48,8 @@ func (f freshness) decideIfOvertaken(ctx context.Context, request *rollout.Data)
 
 // stacksOfStep returns the stacks of the step that has made an approval request, by environment. The stacks of a driver's step are known
 // only from the request's plans.
-func (f freshness) stacksOfStep(request rollout.Data) map[string][]runlog.StackRef {
-	stacks := map[string][]runlog.StackRef{}
+func (f freshness) stacksOfStep(request rollout.Data) map[string][]addrs.StackRef {
+	stacks := map[string][]addrs.StackRef{}
 	for _, p := range f.j.Plans {
 		if p.Reply == request.Reply {
 			stacks[p.Step.Environment] = p.Stacks
@@ -70,7 +70,7 @@ func (f freshness) stacksOfStep(request rollout.Data) map[string][]runlog.StackR
 }
 
 // newerClaimant returns the ID of a newer rollout, other than a revert, that has claimed one of the stacks. It returns "" if there is none.
-func (f freshness) newerClaimant(ctx context.Context, stacks []runlog.StackRef) (string, error) {
+func (f freshness) newerClaimant(ctx context.Context, stacks []addrs.StackRef) (string, error) {
 	records, err := f.recordsOf(ctx, stacks)
 	if err != nil {
 		return "", err

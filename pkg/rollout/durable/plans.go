@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -260,7 +261,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	}
 	h, err := e.header(ctx, p.Run)
 	shown.Warnings = slices.DeleteFunc(slices.Clone(h.Diagnostics), func(d diag.Diagnostic) bool {
-		return d.Stack != "" && !slices.ContainsFunc(stacks, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
+		return d.Stack != "" && !slices.ContainsFunc(stacks, func(s addrs.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
 	})
 	for i, d := range shown.Warnings {
 		if p.Version != "" && (d.Code == codes.DataLoss || d.Code == codes.IndexRebuilt) {
@@ -315,7 +316,7 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 
 // Plans returns the plans that an approver should review for a rollout's pending approval request. A plan is withheld if visible returns
 // false for any of its stacks.
-func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.StackRef) bool) (spec.Review, error) {
+func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackRef) bool) (spec.Review, error) {
 	request := spec.Review{Plans: []spec.Plan{}}
 	o, err := e.Order(ctx, id)
 	if err != nil {
@@ -335,7 +336,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 			return request, err
 		}
 		prunesHidden := slices.ContainsFunc(shown.Stacks, func(v plan.StackView) bool { return v.Pruned && v.Nested == nil && !visible(planaddrs.Stack(v)) })
-		if prunesHidden || slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return !visible(s) }) {
+		if prunesHidden || slices.ContainsFunc(p.Stacks, func(s addrs.StackRef) bool { return !visible(s) }) {
 			shown.Stacks = []plan.StackView{}
 			shown.Withheld = true
 		}

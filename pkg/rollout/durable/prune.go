@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -82,7 +83,7 @@ func (t *turn) prune(ctx context.Context, p pendingPrune) error {
 }
 
 // pinnedSpecs keeps a repeated deploy to the SSM values that the stage has tested.
-func (t *turn) pinnedSpecs(ctx context.Context, w Work) (map[runlog.StackRef]*restore.Spec, error) {
+func (t *turn) pinnedSpecs(ctx context.Context, w Work) (map[addrs.StackRef]*restore.Spec, error) {
 	all, err := t.current(ctx, stackRefsOf(w.Targets))
 	if err != nil {
 		return nil, err

@@ -11,32 +11,32 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // retryTime is how long a rollout's cloud assembly and parameters are kept after the rollout ends, even if no stack's version record
 // refers to them.
 const retryTime = 7 * 24 * time.Hour
 
-func recordKey(stack runlog.StackRef) string {
+func recordKey(stack addrs.StackRef) string {
 	return layout.RolloutVersions.Key(stack.Account, stack.Region, stack.Name)
 }
 
 // recordOf returns a stack's version record, which lists the versions that rollouts have deployed to it, and the record's ETag. The record
 // is empty if no rollout has worked on the stack.
-func (e *Engine) recordOf(ctx context.Context, stack runlog.StackRef) (*versions.Record, string, error) {
+func (e *Engine) recordOf(ctx context.Context, stack addrs.StackRef) (*versions.Record, string, error) {
 	r, etag, err := read[versions.Record](ctx, e, recordKey(stack))
 	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
 }
 
 // updateRecord modifies the version record of a stack with the given function. If another process writes the record first, updateRecord
 // retries with the new record.
-func (e *Engine) updateRecord(ctx context.Context, stack runlog.StackRef, change func(*versions.Record) error) error {
+func (e *Engine) updateRecord(ctx context.Context, stack addrs.StackRef, change func(*versions.Record) error) error {
 	for {
 		r, etag, err := e.recordOf(ctx, stack)
 		if err == nil {
@@ -76,7 +76,7 @@ func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Recor
 	})
 }
 
-func (e *Engine) observeRecord(ctx context.Context, stack runlog.StackRef) (versions.Observed, error) {
+func (e *Engine) observeRecord(ctx context.Context, stack addrs.StackRef) (versions.Observed, error) {
 	r, _, err := e.recordOf(ctx, stack)
 	if err != nil {
 		return versions.Observed{}, err
@@ -101,7 +101,7 @@ func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Obse
 }
 
 // Versions returns the deployed versions of the stacks for which the callback returns true.
-func (e *Engine) Versions(ctx context.Context, visible func(runlog.StackRef) bool) ([]versions.Deployed, error) {
+func (e *Engine) Versions(ctx context.Context, visible func(addrs.StackRef) bool) ([]versions.Deployed, error) {
 	stacks, err := e.observeRecords(ctx, func(r *versions.Record) bool { return len(r.Versions) > 0 && visible(r.Stack) })
 	return versions.Describe(stacks), err
 }
@@ -197,8 +197,8 @@ func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.R
 	return t.recordsOf(ctx, stackRefsOf(targets))
 }
 
-func (e *Engine) recordsOf(ctx context.Context, stacks []runlog.StackRef) ([]*versions.Record, error) {
-	return parallel.Map(stacks, func(stack runlog.StackRef) (*versions.Record, error) {
+func (e *Engine) recordsOf(ctx context.Context, stacks []addrs.StackRef) ([]*versions.Record, error) {
+	return parallel.Map(stacks, func(stack addrs.StackRef) (*versions.Record, error) {
 		r, _, err := e.recordOf(ctx, stack)
 		return r, err
 	})
@@ -235,7 +235,7 @@ func (t *turn) forgetRepeated(ctx context.Context) error {
 		if previous == "" || slices.ContainsFunc(records, func(r *versions.Record) bool { return r.Index(t.order.Version()) != 0 || r.Repeats() != previous }) {
 			continue
 		}
-		stacks := collections.Map(records, func(r *versions.Record) runlog.StackRef { return r.Stack })
+		stacks := collections.Map(records, func(r *versions.Record) addrs.StackRef { return r.Stack })
 		if err := t.updateRecords(ctx, stacks, func(r *versions.Record) { r.ForgetRepeated(previous) }); err != nil {
 			return err
 		}
@@ -243,7 +243,7 @@ func (t *turn) forgetRepeated(ctx context.Context) error {
 	return nil
 }
 
-func (e *Engine) updateRecords(ctx context.Context, stacks []runlog.StackRef, change func(*versions.Record)) error {
+func (e *Engine) updateRecords(ctx context.Context, stacks []addrs.StackRef, change func(*versions.Record)) error {
 	for _, stack := range stacks {
 		if err := e.updateRecord(ctx, stack, func(r *versions.Record) error { change(r); return nil }); err != nil {
 			return err

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
@@ -28,8 +28,8 @@ func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
 		time.Sleep(retryTime + time.Hour)
 		keep("new")
 		for id, name := range map[string]string{"remembered": contested.Name, "destroyed": "Gone"} {
-			stack := runlog.StackRef{Account: contested.Account, Region: contested.Region, Name: name}
-			w.must(w.engine.updateRecords(ctx, []runlog.StackRef{stack}, func(r *versions.Record) { r.Push(versions.Version{ID: id}) }))
+			stack := addrs.StackRef{Account: contested.Account, Region: contested.Region, Name: name}
+			w.must(w.engine.updateRecords(ctx, []addrs.StackRef{stack}, func(r *versions.Record) { r.Push(versions.Version{ID: id}) }))
 		}
 		_, late := write(ctx, w.engine, stopKey("ended-lately"), &spec.Failure{}, "")
 		_, order := write(ctx, w.engine, orderKey("retry"), &spec.Order{Start: spec.Start{Version: "retried"}}, "")

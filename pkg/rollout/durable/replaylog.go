@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -81,7 +82,7 @@ type jobRecord struct {
 	Crashes int `json:"crashes,omitempty"`
 	// Warnings lists the warnings from the job's runs that have already been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
-	// States are the stack states that the run starts from, keyed by runlog.StackRef.String.
+	// States are the stack states that the run starts from, keyed by addrs.StackRef.String.
 	States map[string]stateRevision `json:"states,omitempty"`
 	// Done is true once the job has a result.
 	Done bool `json:"done,omitempty"`
@@ -137,7 +138,7 @@ type stepPlan struct {
 	// Judged is true once the step has named the data that this plan puts at risk, and has compared the plan with its approval level.
 	Judged bool `json:"judged,omitempty"`
 	// Stacks are the step's stacks.
-	Stacks []runlog.StackRef `json:"stacks"`
+	Stacks []addrs.StackRef `json:"stacks"`
 	// Roles has the role of each account that an advised command has to name.
 	Roles map[string]string `json:"roles,omitempty"`
 	// States identifies the state that each stack had when the plan was computed.

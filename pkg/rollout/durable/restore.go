@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -20,7 +21,7 @@ import (
 type stackTree map[string]observed
 
 // stackTreeOf reads the states of a stack's nested stacks. The last argument is the state of the stack itself.
-func (e *Engine) stackTreeOf(ctx context.Context, stack runlog.StackRef, now observed) (stackTree, error) {
+func (e *Engine) stackTreeOf(ctx context.Context, stack addrs.StackRef, now observed) (stackTree, error) {
 	if now.record == nil {
 		return stackTree{}, nil
 	}
@@ -40,7 +41,7 @@ func (e *Engine) stackTreeOf(ctx context.Context, stack runlog.StackRef, now obs
 	return all, nil
 }
 
-func (e *Engine) readStackTree(ctx context.Context, stack runlog.StackRef) (stackTree, error) {
+func (e *Engine) readStackTree(ctx context.Context, stack addrs.StackRef) (stackTree, error) {
 	now, err := e.observe(ctx, stack)
 	if err != nil {
 		return nil, err
@@ -64,8 +65,8 @@ func (f stackTree) snapshots() map[string]restore.Snapshot {
 	return snapshots
 }
 
-func (e *Engine) current(ctx context.Context, stacks []runlog.StackRef) ([]versions.Current, error) {
-	return parallel.Map(stacks, func(stack runlog.StackRef) (versions.Current, error) {
+func (e *Engine) current(ctx context.Context, stacks []addrs.StackRef) ([]versions.Current, error) {
+	return parallel.Map(stacks, func(stack addrs.StackRef) (versions.Current, error) {
 		record, _, err := e.recordOf(ctx, stack)
 		if err != nil {
 			return versions.Current{}, err
@@ -75,8 +76,8 @@ func (e *Engine) current(ctx context.Context, stacks []runlog.StackRef) ([]versi
 	})
 }
 
-func stackRefsOf(targets []spec.Target) []runlog.StackRef {
-	return collections.Map(targets, func(target spec.Target) runlog.StackRef { return target.Place })
+func stackRefsOf(targets []spec.Target) []addrs.StackRef {
+	return collections.Map(targets, func(target spec.Target) addrs.StackRef { return target.Place })
 }
 
 // restoration determines what w has to do besides applying the templates: which resources of earlier app versions it must bring back, and
@@ -85,7 +86,7 @@ func (t *turn) restoration(ctx context.Context, w Work) (versions.Restoration, e
 	if w.Returning {
 		return t.restorationOfReturn(ctx, w)
 	}
-	out := versions.Restoration{Specs: map[runlog.StackRef]*restore.Spec{}}
+	out := versions.Restoration{Specs: map[addrs.StackRef]*restore.Spec{}}
 	records, err := parallel.Map(w.Targets, func(target spec.Target) (*versions.Record, error) {
 		r, _, err := t.recordOf(ctx, target.Place)
 		return r, err
@@ -102,7 +103,7 @@ func (t *turn) restoration(ctx context.Context, w Work) (versions.Restoration, e
 
 func (t *turn) restorationOfReturn(ctx context.Context, w Work) (versions.Restoration, error) {
 	returning := stackRefsOf(w.Targets)
-	var others []runlog.StackRef
+	var others []addrs.StackRef
 	for _, r := range t.j.Revert.Returns {
 		for _, stack := range slices.Concat(r.Left, stackRefsOf(r.Targets)) {
 			if r.Environment == w.Environment() && !slices.Contains(returning, stack) && !slices.Contains(others, stack) {
@@ -155,7 +156,7 @@ func (t *turn) pendingMoves(ctx context.Context, w Work) ([]versions.Move, error
 // specsOf returns a restore.Spec for each stack in a job. A spec lists the resources of earlier versions that the deploy must bring back.
 // If the job is a plan for approvers, it also returns the resource moves that are still to be done, so that the plan shows the stacks as
 // they will be after the moves.
-func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, []tasks.Move, error) {
+func (t *turn) specsOf(ctx context.Context, j job) (map[addrs.StackRef]*restore.Spec, []tasks.Move, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
 		return nil, nil, nil
 	}

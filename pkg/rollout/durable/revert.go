@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -115,7 +116,7 @@ func (t *turn) reportSkippedRevert(ctx context.Context, environment string, stac
 	}
 	returns, _ := versions.Undo(running, version)
 	newer := claimed[0].Rollout
-	why := "the newer rollout " + newer + " has taken over " + stackNames(collections.Map(claimed, func(s versions.Observed) runlog.StackRef { return s.Stack }))
+	why := "the newer rollout " + newer + " has taken over " + stackNames(collections.Map(claimed, func(s versions.Observed) addrs.StackRef { return s.Stack }))
 	if len(running) < len(claimed) || len(returns) == 0 {
 		t.warn("the revert of %s is skipped, because %s", environment, why)
 		return nil
@@ -136,8 +137,8 @@ func (t *turn) reportSkippedRevert(ctx context.Context, environment string, stac
 	return nil
 }
 
-func stackNames(stacks []runlog.StackRef) string {
-	return strings.Join(collections.Map(stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
+func stackNames(stacks []addrs.StackRef) string {
+	return strings.Join(collections.Map(stacks, func(s addrs.StackRef) string { return s.Name }), ", ")
 }
 
 // returnWork returns the deployment that reverts one environment to an earlier version, as r specifies.
@@ -241,7 +242,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 
 // endReturn emits the event that says whether one environment was reverted. failed is nil on success. If the user started this rollout only
 // to revert, the rollout ends after its last environment.
-func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []runlog.StackRef) {
+func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []addrs.StackRef) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
 	if len(r.Left) > 0 {
 		e.Message = "These stacks are newer than that version, and stay until you destroy them: " + stackNames(r.Left) + "."
@@ -442,7 +443,7 @@ func (t *turn) deployReturn(ctx context.Context) error {
 }
 
 // missingAfter returns the stacks that a version has deployed to an environment, and that don't exist after the return to it.
-func (t *turn) missingAfter(ctx context.Context, r spec.Return) (missing []runlog.StackRef, _ error) {
+func (t *turn) missingAfter(ctx context.Context, r spec.Return) (missing []addrs.StackRef, _ error) {
 	source, err := t.Order(ctx, r.To)
 	if err != nil {
 		return nil, err

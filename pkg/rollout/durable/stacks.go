@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -234,15 +235,15 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (request.Reque
 }
 
 // stacksByRef indexes the stacks of a request by StackRef. The values point into req.Stacks.
-func stacksByRef(req request.Request) map[runlog.StackRef]*request.Stack {
-	stacks := make(map[runlog.StackRef]*request.Stack, len(req.Stacks))
+func stacksByRef(req request.Request) map[addrs.StackRef]*request.Stack {
+	stacks := make(map[addrs.StackRef]*request.Stack, len(req.Stacks))
 	for i, s := range slices.Backward(req.Stacks) {
 		stacks[s.StackRef] = &req.Stacks[i]
 	}
 	return stacks
 }
 
-func has(targets []spec.Target, stack runlog.StackRef) bool {
+func has(targets []spec.Target, stack addrs.StackRef) bool {
 	return slices.ContainsFunc(targets, func(t spec.Target) bool { return t.Place == stack })
 }
 
@@ -360,7 +361,7 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 }
 
 // recordStack stores the outcome of a run in a stack's version record. began is the state at which the run began.
-func (t *turn) recordStack(ctx context.Context, w Work, stack runlog.StackRef, o outcome, began stateRevision) error {
+func (t *turn) recordStack(ctx context.Context, w Work, stack addrs.StackRef, o outcome, began stateRevision) error {
 	now, err := t.freshness().check(ctx, stack, nil)
 	if unlessFailure(err) != nil {
 		return err
@@ -422,7 +423,7 @@ func (t *turn) reportWarnings(ctx context.Context, p *jobRecord, runID string) e
 // deploys that stack.
 func (t *turn) checkDependency(ctx context.Context, w Work, target spec.Target, dependency []spec.Target) error {
 	for _, other := range dependency {
-		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
+		here := addrs.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
 		if other.Stack.Region != "" || other.Place == here || has(w.Targets, here) {
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -47,7 +48,7 @@ type observed struct {
 }
 
 // observe reads the state of a stack. The error is a *spec.Failure if the state is unreadable.
-func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, error) {
+func (e *Engine) observe(ctx context.Context, stack addrs.StackRef) (observed, error) {
 	files, err := e.states().Find(ctx, stack)
 	if err != nil {
 		return observed{}, unreadable(err)
@@ -152,7 +153,7 @@ func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} 
 
 // check returns the current state of a stack. It also returns a *spec.Failure if the rollout must not overwrite that state. The argument
 // approved is the plan that was approved, and may be nil.
-func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *stepPlan) (observed, error) {
+func (f freshness) check(ctx context.Context, stack addrs.StackRef, approved *stepPlan) (observed, error) {
 	now, err := f.observe(ctx, stack)
 	if err != nil {
 		return now, err
@@ -193,7 +194,7 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *s
 	return now, nil
 }
 
-func changedSincePlan(approved *stepPlan, stack runlog.StackRef, now observed) bool {
+func changedSincePlan(approved *stepPlan, stack addrs.StackRef, now observed) bool {
 	was := plancheck.Approval{Stacks: []plancheck.Stack{{Ref: stack, Content: approved.States[stack.String()].Content}}}
 	return plancheck.Beyond(was, []plancheck.Stack{{Ref: stack, Content: now.Content}}, plancheck.Rollout) != nil
 }
@@ -237,7 +238,7 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 
 // changedSinceStart reports whether a stack has changed since the rollout began. It normally compares the state with a digest that was
 // stored at that time. Rollouts started by release 0.2.0 have no such digest, so for them it compares timestamps.
-func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef, now observed) (bool, error) {
+func (f freshness) changedSinceStart(ctx context.Context, stack addrs.StackRef, now observed) (bool, error) {
 	// During a revert, compare with the state that the stack had when the revert was computed. Earlier changes don't count, because the
 	// revert's approval request covers them.
 	if f.j.Revert.Open() {
@@ -258,7 +259,7 @@ func (f freshness) changedSinceStart(ctx context.Context, stack runlog.StackRef,
 }
 
 // lastRun returns the header of the last run that has locked a stack, or an empty one.
-func (e *Engine) lastRun(ctx context.Context, stack runlog.StackRef) (runlog.Header, error) {
+func (e *Engine) lastRun(ctx context.Context, stack addrs.StackRef) (runlog.Header, error) {
 	last, err := e.Runs.Log.Head(ctx, stack)
 	if err != nil || last == "" {
 		return runlog.Header{}, err
@@ -391,7 +392,7 @@ const submitTime = 24 * time.Hour
 // claim reserves a stack for a run that is about to change it, by writing this rollout and the run into the stack's versions.Record. It
 // fails if a newer rollout has reserved the stack. The optional push callback adds the run's intended change to the same record. claim
 // returns the IDs of other rollouts' runs that may still change the stack.
-func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
+func (t *turn) claim(ctx context.Context, stack addrs.StackRef, runID string, command runlog.Command, push func(*versions.Record) error) ([]string, error) {
 	var earlier []string
 	// Run IDs sort by time, so any ID below this one was generated more than submitTime ago.
 	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0)

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -116,7 +117,7 @@ func (t *turn) supersedable(ctx context.Context, w Work) ([]string, error) {
 }
 
 // checkOlder is supersedable for the stack that r describes. A run can be superseded only if all its stacks are among replaced.
-func (t *turn) checkOlder(ctx context.Context, r *versions.Record, replaced []runlog.StackRef) (supersedable []string, _ error) {
+func (t *turn) checkOlder(ctx context.Context, r *versions.Record, replaced []addrs.StackRef) (supersedable []string, _ error) {
 	if r.Rollout == t.order.ID || len(r.Runs) == 0 {
 		return nil, nil
 	}
@@ -150,7 +151,7 @@ func (t *turn) checkOlder(ctx context.Context, r *versions.Record, replaced []ru
 
 // standingOf reports whether an older rollout's run is superseded, or is a deploy that waits for its first review and has only stacks among
 // replaced. h is empty for a run that has not been submitted.
-func (t *turn) standingOf(ctx context.Context, h runlog.Header, replaced []runlog.StackRef) (superseded, waits bool, _ error) {
+func (t *turn) standingOf(ctx context.Context, h runlog.Header, replaced []addrs.StackRef) (superseded, waits bool, _ error) {
 	isRevert := h.Audit != nil && h.Audit.Revert != nil
 	if h.Status != runlog.StatusNew || h.Command != runlog.CommandDeploy || isRevert {
 		return wasSuperseded(h), false, nil
@@ -214,7 +215,7 @@ func runsOfCurrentStage(events []eventlog.Event) (runs []eventlog.Event) {
 }
 
 // waitFor returns the *step with which the rollout waits for an older one. The pauses grow, because a bake can last for days.
-func (t *turn) waitFor(older string, stack runlog.StackRef) error {
+func (t *turn) waitFor(older string, stack addrs.StackRef) error {
 	t.warnOnce("the step waits until the older rollout %s has finished with %s; `slipway cancel %s` ends that rollout without a revert", older, stack, older)
 	return pause(kindPark, min(t.now().Sub(t.j.Pending.Since)/10, maxOlderPoll))
 }

@@ -25,7 +25,7 @@ type Work struct {
 	Version string
 	// Returning is true if the stacks are being reverted to a version that they had before.
 	Returning bool
-	// Inherits holds the parameter values that each stack had in the version being restored. It is keyed by runlog.StackRef.String().
+	// Inherits holds the parameter values that each stack had in the version being restored. It is keyed by addrs.StackRef.String().
 	Inherits map[string]*request.Inherited
 	// Level is the approval level at which the step waits for an approval. It is empty if the step never does.
 	Level string

@@ -187,7 +187,7 @@ var commandOnStacks = lazy.Regexp("`slipway (?:refactor\\b|[a-z -]+ '?[0-9]{12}/
 // inPlace completes the commands in some advice with what a rollout takes from its environment, which no other command knows. Each gets the
 // role of its stack's account. A refactor without an address also gets the account and the region, with which it has to run the app. roles
 // has the role of each account. plane is the ARN of a resource of the control plane, or "".
-func inPlace(advice string, stacks []runlog.StackRef, roles map[string]string, plane string) string {
+func inPlace(advice string, stacks []addrs.StackRef, roles map[string]string, plane string) string {
 	if len(stacks) == 0 {
 		return advice
 	}
@@ -200,7 +200,7 @@ func inPlace(advice string, stacks []runlog.StackRef, roles map[string]string, p
 		}
 		if account == "" {
 			words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" '=/.~", r) })
-			at := stacks[max(slices.IndexFunc(stacks, func(s runlog.StackRef) bool { return slices.Contains(words, s.Name) }), 0)]
+			at := stacks[max(slices.IndexFunc(stacks, func(s addrs.StackRef) bool { return slices.Contains(words, s.Name) }), 0)]
 			account = at.Account
 			command += " --account " + at.Account + " --region " + at.Region
 			if home, err := arn.Parse(plane); err == nil && home.Region != at.Region {
@@ -245,7 +245,7 @@ func (e *Engine) wayOut(ctx context.Context, w Work, runID string) (advice strin
 		advice += nested
 		for _, d := range child.Diagnostics {
 			if d.Code == codes.ResourceDeleted || d.Code == codes.DeleteFailed {
-				advice += ". " + strings.TrimSuffix(inPlace(d.Next, []runlog.StackRef{child.Stack}, e.rolesToAdvise(w.Targets), e.Runs.Plane), ".")
+				advice += ". " + strings.TrimSuffix(inPlace(d.Next, []addrs.StackRef{child.Stack}, e.rolesToAdvise(w.Targets), e.Runs.Plane), ".")
 			}
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
@@ -32,7 +32,7 @@ func TestAdviceForARenameNamesTheFile(t *testing.T) {
 }
 
 func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
-	stacks := []runlog.StackRef{{Account: "1", Region: "us-east-1", Name: "Edge"}, {Account: "2", Region: "eu-west-1", Name: "Data"}}
+	stacks := []addrs.StackRef{{Account: "1", Region: "us-east-1", Name: "Edge"}, {Account: "2", Region: "eu-west-1", Name: "Data"}}
 	const command = "slipway refactor --move Data/Purchases=Data/Orders"
 	for plane, want := range map[string]string{
 		"": " --account 2 --region eu-west-1",
@@ -47,7 +47,7 @@ func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
 
 func TestAdvisedCommandsNameTheRoleOfTheStepsEnvironment(t *testing.T) {
 	const role = "arn:aws:iam::222222222222:role/deploy"
-	targets := []spec.Target{{Place: runlog.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Data"}, Role: role}}
+	targets := []spec.Target{{Place: addrs.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Data"}, Role: role}}
 	for name, c := range map[string]struct {
 		engine *Engine
 		want   string

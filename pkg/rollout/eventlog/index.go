@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // The index of rollouts is read as a whole, so these constants keep an entry small. A stack that does not fit is found by its version.
@@ -20,8 +20,8 @@ const (
 
 // Environment is an environment of a rollout, with its stacks.
 type Environment struct {
-	Name   string            `json:"name"`
-	Stacks []runlog.StackRef `json:"stacks"`
+	Name   string           `json:"name"`
+	Stacks []addrs.StackRef `json:"stacks"`
 }
 
 // Environments returns the environments in which a rollout has stacks, in the order in which it first reaches them.
@@ -34,9 +34,9 @@ func Environments(o *spec.Order) []Environment {
 		names = o.Revert.Environments
 	}
 
-	stacks := map[string][]runlog.StackRef{}
+	stacks := map[string][]addrs.StackRef{}
 	for _, t := range o.Targets() {
-		stack := runlog.StackRef{
+		stack := addrs.StackRef{
 			Account: texts.Fit(t.Place.Account, maxNameLength), Region: texts.Fit(t.Place.Region, maxNameLength), Name: texts.Fit(t.Place.Name, maxStackName),
 		}
 		stacks[t.Environment] = append(stacks[t.Environment], stack)
@@ -103,7 +103,7 @@ func ListedOf(s Summary, events []Event) Listed {
 
 	started := Entry{Event: events[0]}
 	for _, e := range started.Environments {
-		listed.Stacks = append(listed.Stacks, collections.Map(e.Stacks, func(s runlog.StackRef) string { return s.Name })...)
+		listed.Stacks = append(listed.Stacks, collections.Map(e.Stacks, func(s addrs.StackRef) string { return s.Name })...)
 	}
 	listed.Stacks = collections.SortUnique(listed.Stacks)
 	if started.ByARN != "" {

@@ -6,10 +6,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // SplitMoves finds the moves of the app's file whose two stacks the flow deploys in different steps. A deploy needs both stacks of a move.
@@ -33,11 +33,11 @@ func SplitMoves(o *spec.Order, asm *assembly.Assembly, isDue func(moves.Link) bo
 	}
 	for _, environment := range environments {
 		app, first := firstDeploys(o, asm, targets[environment])
-		reported := map[[2]runlog.StackRef]bool{}
+		reported := map[[2]addrs.StackRef]bool{}
 		for _, l := range moves.Resolve(entries, app, nil).Links() {
 			source, hasSource := first[l.Source()]
 			target, hasTarget := first[l.Target()]
-			pair := [2]runlog.StackRef{l.Source(), l.Target()}
+			pair := [2]addrs.StackRef{l.Source(), l.Target()}
 			if !hasSource || !hasTarget || slices.Equal(source.Position, target.Position) || l.Reused != "" || reported[pair] {
 				continue
 			}
@@ -57,9 +57,9 @@ func SplitMoves(o *spec.Order, asm *assembly.Assembly, isDue func(moves.Link) bo
 }
 
 // firstDeploys returns the stacks of an environment's targets, and the first step that deploys each.
-func firstDeploys(o *spec.Order, asm *assembly.Assembly, targets []spec.Target) ([]moves.Stack, map[runlog.StackRef]spec.Step) {
-	places := map[string]runlog.StackRef{}
-	first := map[runlog.StackRef]spec.Step{}
+func firstDeploys(o *spec.Order, asm *assembly.Assembly, targets []spec.Target) ([]moves.Stack, map[addrs.StackRef]spec.Step) {
+	places := map[string]addrs.StackRef{}
+	first := map[addrs.StackRef]spec.Step{}
 	steps := o.Steps()
 	for _, t := range targets {
 		places[t.Stack.ID] = t.Place
@@ -67,7 +67,7 @@ func firstDeploys(o *spec.Order, asm *assembly.Assembly, targets []spec.Target) 
 			first[t.Place] = steps[i]
 		}
 	}
-	return appmoves.Stacks(asm, spec.Among(asm, targets...), func(s *assembly.Stack) runlog.StackRef { return places[s.ID] }), first
+	return appmoves.Stacks(asm, spec.Among(asm, targets...), func(s *assembly.Stack) addrs.StackRef { return places[s.ID] }), first
 }
 
 // nameOf returns the path of a step in the flow, such as steps[1].steps[0].

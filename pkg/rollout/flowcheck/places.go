@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // checkTargets finds pairs of environments that resolve to the same stack, in which case a deploy to staging could change production. It
@@ -38,7 +38,7 @@ func checkTargets(o *spec.Order, steps []step) []finding {
 }
 
 func sharedStack(first, second []spec.Target) (a, b spec.Target, ok bool) {
-	places := map[runlog.StackRef]spec.Target{}
+	places := map[addrs.StackRef]spec.Target{}
 	for _, t := range second {
 		places[t.Place] = t
 	}

@@ -15,8 +15,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Order is the spec of a rollout: everything that defines it except its secrets and the files of its assembly. It never changes after the
@@ -106,7 +106,7 @@ type Start struct {
 	// 0.3.0 started the rollout.
 	Sequence string `json:"sequence,omitempty"`
 	// Baseline holds a digest of each stack's state, taken when the rollout began, so that later changes can be detected. It is keyed by
-	// runlog.StackRef.String. The value is "" for a stack that had no state.
+	// addrs.StackRef.String. The value is "" for a stack that had no state.
 	Baseline map[string]string `json:"baseline,omitempty"`
 	// FirstStep is the index of the top-level step that a retry begins with.
 	FirstStep int `json:"firstStep,omitempty"`
@@ -120,12 +120,12 @@ type Return struct {
 	// To is the version that the stacks are reverted to.
 	To      string   `json:"to"`
 	Targets []Target `json:"targets"`
-	// Baseline holds a digest of each stack's state, taken when the revert was computed. It is keyed by runlog.StackRef.String.
+	// Baseline holds a digest of each stack's state, taken when the revert was computed. It is keyed by addrs.StackRef.String.
 	Baseline map[string]string `json:"baseline"`
 	// Parameters holds the parameters that each stack had in the version To. It has the same keys as Baseline.
 	Parameters map[string]*request.Inherited `json:"parameters"`
 	// Left lists the stacks that were added to the environment after the target version. The revert leaves them unchanged.
-	Left []runlog.StackRef `json:"left,omitempty"`
+	Left []addrs.StackRef `json:"left,omitempty"`
 	// Options are the options of the deploy step that deployed the earlier version.
 	Options map[string]any `json:"options,omitempty"`
 	// Replace is true if a later version was deployed with the "replace" option. The revert then needs that option too.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Stack identifies a stack of the assembly. Account and Region are "" for an environment-agnostic stack.
@@ -38,10 +38,10 @@ func StacksOf(asm *assembly.Assembly) []Stack {
 
 // Target is the stack, account and region that a service (a flow's name for a stack) refers to in one environment.
 type Target struct {
-	Environment string          `json:"environment"`
-	Service     string          `json:"service"`
-	Stack       Stack           `json:"stack"`
-	Place       runlog.StackRef `json:"place"`
+	Environment string         `json:"environment"`
+	Service     string         `json:"service"`
+	Stack       Stack          `json:"stack"`
+	Place       addrs.StackRef `json:"place"`
 	// Role is the ARN of the requested role. If it is "", the mode (--local, --direct or control plane) determines the role.
 	Role string `json:"role,omitempty"`
 	// Placed is true if the environment specifies an account or a region.
@@ -76,7 +76,7 @@ func (o *Order) Target(environment, service string) (Target, error) {
 	if t.Stack, err = o.stack(environment, service); err != nil {
 		return t, err
 	}
-	t.Place = runlog.StackRef{
+	t.Place = addrs.StackRef{
 		Name:    t.Stack.Name,
 		Account: cmp.Or(where["account"], t.Stack.Account, o.Origin.Account),
 		Region:  cmp.Or(where["region"], t.Stack.Region, o.Origin.Region),

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Current is a stack's version record, together with the current states of the stack and its nested stacks.
@@ -21,15 +21,15 @@ type Current struct {
 
 // Address is a logical ID in a stack or a nested stack.
 type Address struct {
-	runlog.StackRef
+	addrs.StackRef
 	LogicalID string
 }
 
 func (a Address) String() string { return a.Name + "." + a.LogicalID }
 
 // Outermost returns the top-level stack that contains the address.
-func (a Address) Outermost() runlog.StackRef {
-	return runlog.StackRef{Account: a.Account, Region: a.Region, Name: state.OutermostStack(a.Name)}
+func (a Address) Outermost() addrs.StackRef {
+	return addrs.StackRef{Account: a.Account, Region: a.Region, Name: state.OutermostStack(a.Name)}
 }
 
 // Move describes a resource that moves to another stack or logical ID.
@@ -40,7 +40,7 @@ type Move struct {
 // Restoration says how reverted stacks get back the resources that they had in the earlier version.
 type Restoration struct {
 	// Specs tells the deploy of each stack which existing resources to reuse. Each value goes into that stack's deploy request.
-	Specs map[runlog.StackRef]*restore.Spec
+	Specs map[addrs.StackRef]*restore.Spec
 	// Moves lists the resources whose stack or logical ID has changed since the earlier version. They are moved back before the deploy, as
 	// `slipway refactor` would move them.
 	Moves []Move
@@ -78,7 +78,7 @@ func Restoring(id string, returning, others []Current) Restoration {
 			}
 		}
 	}
-	out := Restoration{Specs: map[runlog.StackRef]*restore.Spec{}}
+	out := Restoration{Specs: map[addrs.StackRef]*restore.Spec{}}
 	var addresses []Address
 	for _, s := range returning {
 		spec := &restore.Spec{Revert: true, Stacks: map[string]restore.Stack{}}
@@ -132,7 +132,7 @@ func Restoring(id string, returning, others []Current) Restoration {
 }
 
 func (s Current) address(stack, logicalID string) Address {
-	return Address{runlog.StackRef{Account: s.Record.Stack.Account, Region: s.Record.Stack.Region, Name: stack}, logicalID}
+	return Address{addrs.StackRef{Account: s.Record.Stack.Account, Region: s.Record.Stack.Region, Name: stack}, logicalID}
 }
 
 func (s Current) keyOf(id string) resourceKey {

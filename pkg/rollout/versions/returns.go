@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const seeList = "`slipway rollout list --versions` shows the versions of each environment."
@@ -21,7 +21,7 @@ const seeList = "`slipway rollout list --versions` shows the versions of each en
 // InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if their records have the same App field or
 // share a version. If several apps have an environment with that name, only those with a covered stack count. If that leaves several,
 // the stack argument must be the name of a stack in the desired app. The error is diag.Diagnostics.
-func InEnvironment(all []Observed, environment, stack string, covered func(runlog.StackRef) bool) ([]Observed, error) {
+func InEnvironment(all []Observed, environment, stack string, covered func(addrs.StackRef) bool) ([]Observed, error) {
 	rest := slices.DeleteFunc(slices.Clone(all), func(o Observed) bool { return len(o.Versions) == 0 || o.Versions[0].Target.Environment != environment })
 	var apps [][]Observed
 	for len(rest) > 0 {
@@ -92,7 +92,7 @@ func Latest(stacks []Observed) string {
 
 // Undo returns the deployments that revert stacks from the given version to their previous version. It also returns the stacks that have
 // no previous version and therefore stay unchanged.
-func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.StackRef) {
+func Undo(stacks []Observed, from string) (returns []spec.Return, left []addrs.StackRef) {
 	to := map[string][]Observed{}
 	for _, s := range stacks {
 		switch {
@@ -123,7 +123,7 @@ func Restore(stacks []Observed, to string) []spec.Return {
 			others = append(others, s)
 		}
 	}
-	var left []runlog.StackRef
+	var left []addrs.StackRef
 	for _, s := range others {
 		if s.Versions[len(s.Versions)-1].rank() > rank {
 			left = append(left, s.Stack)
@@ -147,7 +147,7 @@ func withBaselineOfLeft(returns []spec.Return, stacks []Observed) []spec.Return 
 // returnsTo returns the deployments that revert the stacks to the version to. Normally a single deployment covers all the stacks, because
 // an export can change only together with the stacks that import it. Stacks get separate deployments only if they received that version
 // with different tags or under different environment names. The most recently deployed stacks are then reverted first.
-func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Return {
+func returnsTo(stacks []Observed, to string, left []addrs.StackRef) []spec.Return {
 	slices.SortStableFunc(stacks, func(a, b Observed) int {
 		first, _ := a.Find(to)
 		second, _ := b.Find(to)

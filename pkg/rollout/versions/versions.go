@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Remembered is how many versions a stack's Record keeps, including the current version.
@@ -28,7 +28,7 @@ const Remembered = 5
 
 // Record is the version history that rollouts keep for one stack.
 type Record struct {
-	Stack runlog.StackRef `json:"stack"`
+	Stack addrs.StackRef `json:"stack"`
 	// App has the same value for all stacks that rollouts have deployed together to an environment. The value is the ID of the first
 	// rollout that deployed them.
 	App string `json:"app,omitempty"`

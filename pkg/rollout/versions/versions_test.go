@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 var (
@@ -22,7 +22,7 @@ var (
 //   - "<a": a revert to that version
 //   - "hotfix": a deploy outside a rollout
 func history(stack string, events ...string) Observed {
-	o := Observed{Record: Record{Stack: runlog.StackRef{Account: "1", Region: "r", Name: stack}}}
+	o := Observed{Record: Record{Stack: addrs.StackRef{Account: "1", Region: "r", Name: stack}}}
 	for _, event := range events {
 		id := strings.Trim(event, "<!?")
 		at := epoch.Add(time.Duration(id[0]) * tick)
@@ -105,7 +105,7 @@ func TestAppsWithTheSameEnvironmentNameAreDistinguished(t *testing.T) {
 	}
 }
 
-func everyStack(runlog.StackRef) bool { return true }
+func everyStack(addrs.StackRef) bool { return true }
 
 func TestAnEnvironmentIsChosenAmongTheCallersApps(t *testing.T) {
 	all := []Observed{history("web", "a", "c"), history("billing", "b", "d"), history("data", "a"), history("shop", "e")}
@@ -115,7 +115,7 @@ func TestAnEnvironmentIsChosenAmongTheCallersApps(t *testing.T) {
 		"billing shop": "several apps have an environment production: they have the stacks 1/r/billing, 1/r/shop",
 		"":             "none of the apps that your admission rules cover has an environment production",
 	} {
-		stacks, err := InEnvironment(all, "production", "", func(s runlog.StackRef) bool { return strings.Contains(covered, s.Name) })
+		stacks, err := InEnvironment(all, "production", "", func(s addrs.StackRef) bool { return strings.Contains(covered, s.Name) })
 
 		var got []string
 		for _, s := range stacks {

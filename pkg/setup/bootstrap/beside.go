@@ -12,12 +12,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/planecode"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // planeOf returns the name of the control plane that a stack belongs to. It is the inverse of StackName.
@@ -31,7 +31,7 @@ func planeOf(stack string) (plane string, ok bool) {
 
 // ownStacks lists the stacks in the account that owns the state bucket. Other accounts are ignored, because control planes in different
 // accounts share nothing.
-func ownStacks(ctx context.Context, states *state.Store) ([]runlog.StateAddress, error) {
+func ownStacks(ctx context.Context, states *state.Store) ([]addrs.StateAddress, error) {
 	bucket := stackstate.New(states, nil)
 	if bucket.Account() == "" {
 		return bucket.List(ctx)

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func TestTheFirstPolicyAllowsEveryTaskAndGapsInAnOlderOneAreReported(t *testing.T) {
@@ -25,7 +25,7 @@ func TestTheFirstPolicyAllowsEveryTaskAndGapsInAnOlderOneAreReported(t *testing.
 	for _, command := range run.TaskCommands() {
 		later = append(later, string(command))
 		under, refused := first.Decide(admission.Ask{
-			Who: admission.Who{Principal: "AIDA"}, Command: command, Stack: runlog.StackRef{Account: account, Name: "App"}, Own: account, Options: request.Options{Force: true},
+			Who: admission.Who{Principal: "AIDA"}, Command: command, Stack: addrs.StackRef{Account: account, Name: "App"}, Own: account, Options: request.Options{Force: true},
 		})
 		if refused != nil || under.ARN != role {
 			t.Errorf("%s: got the role %v and the denial %v, want it allowed under %s", command, under, refused, role)

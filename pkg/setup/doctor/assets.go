@@ -20,12 +20,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // assetStorage is the name under which the checks in this file are reported.
@@ -91,7 +91,7 @@ func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Confi
 func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, ofPlane bool) {
 	states := stackstate.New(&state.Store{Objects: objects, Prefix: x.Bucket.Prefix, Account: x.account}, nil)
 	stacks, err := states.List(ctx)
-	stacks = slices.DeleteFunc(stacks, func(s runlog.StateAddress) bool { return s.Name != state.OutermostStack(s.Name) })
+	stacks = slices.DeleteFunc(stacks, func(s addrs.StateAddress) bool { return s.Name != state.OutermostStack(s.Name) })
 	keeps := make([]bool, len(stacks))
 	var reading errgroup.Group
 	reading.SetLimit(16)
@@ -104,10 +104,10 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 	if err := cmp.Or(err, reading.Wait()); err != nil {
 		x.addCheck(assetStorage, finding.Unknown, "the stacks that keep the storage of cdk bootstrap can't be listed: "+err.Error(), "")
 	}
-	byPlace := map[runlog.StackRef][]runlog.StackRef{}
+	byPlace := map[addrs.StackRef][]addrs.StackRef{}
 	for i, s := range stacks {
 		if keeps[i] {
-			place := runlog.StackRef{Account: s.Account, Region: s.Region}
+			place := addrs.StackRef{Account: s.Account, Region: s.Region}
 			byPlace[place] = append(byPlace[place], s.StackRef)
 		}
 	}

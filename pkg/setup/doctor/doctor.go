@@ -28,6 +28,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
@@ -35,7 +36,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Patient is the target of the checks: an account with its state bucket and control plane.
@@ -237,7 +237,7 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 			PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
 		})
 		if provider.IsNotFound(err) {
-			stack := runlog.StackRef{Account: x.account, Region: d.Region, Name: bootstrap.StackName(x.Plane)}
+			stack := addrs.StackRef{Account: x.account, Region: d.Region, Name: bootstrap.StackName(x.Plane)}
 			x.addCheck(name, finding.Failed, id+" ("+r.ResourceType+") is gone",
 				"Run "+tasks.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
 			drifted++

@@ -20,13 +20,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // executionRole is the name under which the checks in this file are reported.
@@ -200,7 +200,7 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	if err != nil {
 		return nil, err
 	}
-	refs = slices.DeleteFunc(refs, func(r runlog.StateAddress) bool {
+	refs = slices.DeleteFunc(refs, func(r addrs.StateAddress) bool {
 		return r.Account == bucket.Account() && descriptor.IsOwnStack(r.Name)
 	})
 	records := make([]deployedStack, len(refs))

@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Stack is a stack of the app.
 type Stack struct {
-	runlog.StackRef
+	addrs.StackRef
 	// Path is the stack's construct path, and Stage is that of the innermost Stage around it.
 	Path  string `json:"path,omitempty"`
 	Stage string `json:"stage,omitempty"`
@@ -59,13 +59,13 @@ const (
 )
 
 // Source returns the outermost stack of the link's source.
-func (l Link) Source() runlog.StackRef {
-	return runlog.StackRef{Account: l.Account, Region: l.Region, Name: l.From.Stack}
+func (l Link) Source() addrs.StackRef {
+	return addrs.StackRef{Account: l.Account, Region: l.Region, Name: l.From.Stack}
 }
 
 // Target returns the outermost stack of the link's target.
-func (l Link) Target() runlog.StackRef {
-	return runlog.StackRef{Account: l.Account, Region: l.Region, Name: state.OutermostStack(l.To.Stack)}
+func (l Link) Target() addrs.StackRef {
+	return addrs.StackRef{Account: l.Account, Region: l.Region, Name: state.OutermostStack(l.To.Stack)}
 }
 
 // IsConfirmedBy reports whether a resource that a state has at the link's source is in the right stack. Unless the entry determines the name
@@ -77,13 +77,13 @@ func (l Link) IsConfirmedBy(source Resource) bool {
 // Resolution has the rules of a file in each Stage, account and region of an app. It leaves out an entry that crosses one of those boundaries.
 type Resolution struct {
 	scopes  []*scope
-	byStack map[runlog.StackRef]*scope
+	byStack map[addrs.StackRef]*scope
 }
 
 // Resolve applies entries to an app. departed has the stacks that have left the app's group. A source stack whose name the entry does not
 // determine may be any of them.
-func Resolve(entries []Entry, app []Stack, departed []runlog.StackRef) *Resolution {
-	r := &Resolution{scopes: scopesOf(app), byStack: map[runlog.StackRef]*scope{}}
+func Resolve(entries []Entry, app []Stack, departed []addrs.StackRef) *Resolution {
+	r := &Resolution{scopes: scopesOf(app), byStack: map[addrs.StackRef]*scope{}}
 	for _, sc := range r.scopes {
 		sc.addRules(entries)
 		for _, s := range sc.stacks {
@@ -99,8 +99,8 @@ func Resolve(entries []Entry, app []Stack, departed []runlog.StackRef) *Resoluti
 }
 
 // Targets yields the resources of the stacks that a rule leads to, each with its outermost stack.
-func (r *Resolution) Targets() iter.Seq2[runlog.StackRef, Resource] {
-	return func(yield func(runlog.StackRef, Resource) bool) {
+func (r *Resolution) Targets() iter.Seq2[addrs.StackRef, Resource] {
+	return func(yield func(addrs.StackRef, Resource) bool) {
 		for _, sc := range r.scopes {
 			for _, s := range sc.stacks {
 				for _, resource := range s.Resources {
@@ -114,7 +114,7 @@ func (r *Resolution) Targets() iter.Seq2[runlog.StackRef, Resource] {
 }
 
 // LinksTo returns the links that lead to a resource of the app. Without expand, it follows only the entries that name the resource itself.
-func (r *Resolution) LinksTo(stack runlog.StackRef, to Resource, expand bool) []Link {
+func (r *Resolution) LinksTo(stack addrs.StackRef, to Resource, expand bool) []Link {
 	if sc := r.byStack[stack]; sc != nil && sc.targets[stack.Name] {
 		if declared, found := sc.indexes[stack.Name].Find(to.Address()); found {
 			return sc.linksTo(declared, expand)
@@ -146,8 +146,8 @@ func Sort(links []Link) {
 }
 
 // Connected returns the stacks between which and one of the given stacks a resource could move, including those that have left the app.
-func (r *Resolution) Connected(stacks []runlog.StackRef) map[runlog.StackRef]bool {
-	neighbours := map[runlog.StackRef][]runlog.StackRef{}
+func (r *Resolution) Connected(stacks []addrs.StackRef) map[addrs.StackRef]bool {
+	neighbours := map[addrs.StackRef][]addrs.StackRef{}
 	for _, sc := range r.scopes {
 		for _, one := range sc.rules {
 			sources := []string{one.from.Stack}
@@ -162,7 +162,7 @@ func (r *Resolution) Connected(stacks []runlog.StackRef) map[runlog.StackRef]boo
 			}
 		}
 	}
-	connected := map[runlog.StackRef]bool{}
+	connected := map[addrs.StackRef]bool{}
 	for queue := slices.Clone(stacks); len(queue) > 0; queue = queue[1:] {
 		if next := queue[0]; !connected[next] && neighbours[next] != nil {
 			connected[next] = true
@@ -183,7 +183,7 @@ func (r *Resolution) NeedsGroup() bool {
 
 // Use says what an app has of an entry in the entry's source stack.
 type Use struct {
-	Stack runlog.StackRef
+	Stack addrs.StackRef
 	Entry Entry
 	Span  Span
 	// StackPath is the construct path of the source stack, if the entry or the app shows it.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
@@ -107,7 +107,7 @@ func TestAPathFindsItsLogicalIDWithoutMetadata(t *testing.T) {
 // stack returns a stack with the default name, and with resources at some paths.
 func stack(stage, name string, resources ...string) Stack {
 	s := Stack{Path: strings.TrimPrefix(stage+"/"+name, "/"), Stage: stage}
-	s.StackRef = runlog.StackRef{Account: "1", Region: "r", Name: defaultName(s.Path)}
+	s.StackRef = addrs.StackRef{Account: "1", Region: "r", Name: defaultName(s.Path)}
 	for _, id := range resources {
 		s.Resources = append(s.Resources, Resource{Stack: s.Name, LogicalID: uniqueid.Of(strings.Split(id, "/")), Path: s.Path + "/" + id})
 	}
@@ -136,7 +136,7 @@ func TestLinksStayWithinTheirStageAccountAndRegion(t *testing.T) {
 		"in another variant": {[]Stack{variant}, []Entry{{"Old/A", "New/B"}}, "Old/A>New-dev.B(path)"},
 	} {
 		var got []string
-		for _, l := range Resolve(c.entries, c.app, []runlog.StackRef{{Account: "1", Region: "r", Name: "Old"}}).Links() {
+		for _, l := range Resolve(c.entries, c.app, []addrs.StackRef{{Account: "1", Region: "r", Name: "Old"}}).Links() {
 			got = append(got, strings.TrimSuffix(fmt.Sprintf("%s>%s(%s)", l.From, l.To, l.Left), "()"))
 		}
 		if strings.Join(got, " ") != c.want {
@@ -149,7 +149,7 @@ func TestAWriterNamesAStackOutsideTheAppExactlyUnlessItIsInTheGroup(t *testing.T
 	app := []Stack{stack("Prod", "New", "B")}
 	to := app[0].Resources[0]
 	from := Resource{Stack: "Prod-Old", LogicalID: "A", Path: "Prod/Old/A"}
-	for want, group := range map[string][]runlog.StackRef{"[Old/A to New/B Prod-Old/A to Prod-New/B]": nil, "[Old/A to New/B]": {{Name: "Prod-Old"}}} {
+	for want, group := range map[string][]addrs.StackRef{"[Old/A to New/B Prod-Old/A to Prod-New/B]": nil, "[Old/A to New/B]": {{Name: "Prod-Old"}}} {
 		if got, err := NewWriter(app, group).Spell(Pair{from, to}.Closest(), "Prod/Old"); err != nil || fmt.Sprint(got) != want {
 			t.Errorf("got %v (%v), want %s", got, err, want)
 		}

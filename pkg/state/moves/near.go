@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // A near miss is an entry that is not due, although a plan drops a stateful resource at its source's path. The entry may name the stack of
@@ -269,7 +269,7 @@ func (n *Near) Applied(m NearMiss, h History) bool {
 
 // Predecessor is a stack that is to a new one what the source of an entry is to its target.
 type Predecessor struct {
-	runlog.StackRef
+	addrs.StackRef
 	Entry Entry
 	// Fix is the entry with the names of the two stacks.
 	Fix Entry
@@ -287,7 +287,7 @@ func (n *Near) Predecessors(created Stack) (list []Predecessor) {
 		if !seen[name] && stackName().MatchString(name) {
 			seen[name] = true
 			list = append(list, Predecessor{
-				StackRef: runlog.StackRef{Account: created.Account, Region: created.Region, Name: name},
+				StackRef: addrs.StackRef{Account: created.Account, Region: created.Region, Name: name},
 				Entry:    n.entries[i], Fix: Entry{From: s.From.in(name), To: s.To.in(created.Name)},
 			})
 		}

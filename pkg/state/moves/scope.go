@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // scope has the stacks between which a resource can move.
@@ -30,8 +30,8 @@ type scope struct {
 	targets map[string]bool
 }
 
-func (sc *scope) ref(stack string) runlog.StackRef {
-	return runlog.StackRef{Account: sc.account, Region: sc.region, Name: stack}
+func (sc *scope) ref(stack string) addrs.StackRef {
+	return addrs.StackRef{Account: sc.account, Region: sc.region, Name: stack}
 }
 
 func scopesOf(app []Stack) (scopes []*scope) {

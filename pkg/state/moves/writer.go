@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Writer turns the moves of one environment into entries that serve all of them.
@@ -17,7 +17,7 @@ type Writer struct {
 }
 
 // NewWriter returns the writer for an app. group has the stacks of the app's group.
-func NewWriter(app []Stack, group []runlog.StackRef) Writer {
+func NewWriter(app []Stack, group []addrs.StackRef) Writer {
 	w := Writer{stacks: map[string][]Stack{}, inGroup: map[string]bool{}}
 	for _, s := range app {
 		w.stacks[s.Name] = append(w.stacks[s.Name], s)

@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -64,7 +65,7 @@ func (b Bucket) Through(wrap func(objectstore.Store) objectstore.Store) Bucket {
 }
 
 // Of returns a Files value, which reads and writes the state, lock and history of the stack at the given address.
-func (b Bucket) Of(at runlog.StateAddress) Files {
+func (b Bucket) Of(at addrs.StateAddress) Files {
 	store := b.shared
 	if at.AccountPrefix {
 		store = store.OfAccount(at.Account)
@@ -83,24 +84,24 @@ func keyBase(store *state.Store, key func(store *state.Store, stack, region stri
 
 // List returns the addresses of all stacks that have state, ordered by name, account and region. A state that records no account is listed
 // under the bucket's own account.
-func (b Bucket) List(ctx context.Context) ([]runlog.StateAddress, error) {
+func (b Bucket) List(ctx context.Context) ([]addrs.StateAddress, error) {
 	return b.Search(ctx, "", "")
 }
 
 // Search is like List, but returns only stacks with the given name. It searches the keys that have the given account's prefix. It also
 // searches the keys that have no account prefix, because they can hold a stack of any account. An empty name or account matches all.
-func (b Bucket) Search(ctx context.Context, account, name string) ([]runlog.StateAddress, error) {
+func (b Bucket) Search(ctx context.Context, account, name string) ([]addrs.StateAddress, error) {
 	return b.list(ctx, account, name, layout.State.Name(), b.shared.List)
 }
 
 // ListJournals is like List, but returns the stacks that have a rollback journal (a list of changes that a failed deploy left to revert).
-func (b Bucket) ListJournals(ctx context.Context) ([]runlog.StateAddress, error) {
+func (b Bucket) ListJournals(ctx context.Context) ([]addrs.StateAddress, error) {
 	return b.list(ctx, "", "", layout.RollbackJournal.Name(), b.shared.ListJournals)
 }
 
 // ListLocks is like List, but returns the locked stacks with the given name. It includes stacks whose first deploy has not saved any
 // state.
-func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddress, error) {
+func (b Bucket) ListLocks(ctx context.Context, name string) ([]addrs.StateAddress, error) {
 	return b.list(ctx, "", name, layout.StackLock.Name(), func(ctx context.Context) (refs []state.Ref, err error) {
 		regions, err := b.shared.LockedRegions(ctx, name)
 		for _, region := range regions {
@@ -112,14 +113,14 @@ func (b Bucket) ListLocks(ctx context.Context, name string) ([]runlog.StateAddre
 
 // list returns the stacks that have the given file under an account's prefix. It also calls listShared, to add the stacks stored without
 // an account prefix.
-func (b Bucket) list(ctx context.Context, account, name, file string, listShared func(context.Context) ([]state.Ref, error)) ([]runlog.StateAddress, error) {
+func (b Bucket) list(ctx context.Context, account, name, file string, listShared func(context.Context) ([]state.Ref, error)) ([]addrs.StateAddress, error) {
 	refs, err := listShared(ctx)
 	if err != nil {
 		return nil, err
 	}
 	refs = slices.DeleteFunc(refs, func(ref state.Ref) bool { return name != "" && ref.Stack != name })
-	all := make([]runlog.StateAddress, len(refs))
-	var prefixed []runlog.StateAddress
+	all := make([]addrs.StateAddress, len(refs))
+	var prefixed []addrs.StateAddress
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentReads)
 	group.Go(func() (err error) {
@@ -129,7 +130,7 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 	for i, ref := range refs {
 		group.Go(func() error {
 			account, _, err := b.sharedAccount(ctx, ref.Stack, ref.Region)
-			all[i].StackRef = runlog.StackRef{Account: cmp.Or(account, b.Account()), Region: ref.Region, Name: ref.Stack}
+			all[i].StackRef = addrs.StackRef{Account: cmp.Or(account, b.Account()), Region: ref.Region, Name: ref.Stack}
 			return err
 		})
 	}
@@ -138,14 +139,14 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 	}
 	// An interrupted move leaves a stack's files both with and without the account prefix. The copy with the prefix takes precedence.
 	all = append(prefixed, all...)
-	slices.SortStableFunc(all, func(x, y runlog.StateAddress) int {
+	slices.SortStableFunc(all, func(x, y addrs.StateAddress) int {
 		return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Account, y.Account), cmp.Compare(x.Region, y.Region))
 	})
-	return slices.CompactFunc(all, func(x, y runlog.StateAddress) bool { return x.StackRef == y.StackRef }), nil
+	return slices.CompactFunc(all, func(x, y addrs.StateAddress) bool { return x.StackRef == y.StackRef }), nil
 }
 
 // listPrefixed returns the stacks that have the given file under an account's prefix, and the ETag of each file.
-func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (all []runlog.StateAddress, etags []string, _ error) {
+func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (all []addrs.StateAddress, etags []string, _ error) {
 	base := b.Prefix() + "/" + layout.AccountsFolder + "/"
 	prefix := base
 	if account != "" {
@@ -157,7 +158,7 @@ func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (a
 	}
 	for _, info := range infos {
 		if parts := strings.Split(strings.TrimPrefix(info.Key, base), "/"); len(parts) == 4 && parts[3] == file && (name == "" || parts[1] == name) {
-			all = append(all, runlog.StateAddress{StackRef: runlog.StackRef{Account: parts[0], Name: parts[1], Region: parts[2]}, AccountPrefix: true})
+			all = append(all, addrs.StateAddress{StackRef: addrs.StackRef{Account: parts[0], Name: parts[1], Region: parts[2]}, AccountPrefix: true})
 			etags = append(etags, info.ETag)
 		}
 	}
@@ -165,7 +166,7 @@ func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (a
 }
 
 // ListAccount is like List, but returns only the stacks of one account.
-func (b Bucket) ListAccount(ctx context.Context, account string) ([]runlog.StateAddress, error) {
+func (b Bucket) ListAccount(ctx context.Context, account string) ([]addrs.StateAddress, error) {
 	all, err := b.Search(ctx, account, "")
-	return slices.DeleteFunc(all, func(at runlog.StateAddress) bool { return cmp.Or(at.Account, account) != account }), err
+	return slices.DeleteFunc(all, func(at addrs.StateAddress) bool { return cmp.Or(at.Account, account) != account }), err
 }

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // cdkStorageKey is the key in state.Generation.Extra that marks an outermost stack which keeps its assets in the storage of cdk bootstrap.
@@ -27,8 +27,8 @@ func WithCDKStorage(gen state.Generation) state.Generation {
 
 // ReadCDKStorage reports whether a stack keeps the asset storage of cdk bootstrap. It reads only sidecars, because a sidecar with the mark
 // always names its account. A sidecar that can't be decoded has no mark, and the planner reports it.
-func ReadCDKStorage(ctx context.Context, b Bucket, ref runlog.StackRef) (bool, error) {
-	addresses := []runlog.StateAddress{{StackRef: ref, AccountPrefix: true}, {StackRef: ref}}
+func ReadCDKStorage(ctx context.Context, b Bucket, ref addrs.StackRef) (bool, error) {
+	addresses := []addrs.StateAddress{{StackRef: ref, AccountPrefix: true}, {StackRef: ref}}
 	if b.isOwn(ref.Account) {
 		addresses = addresses[1:]
 	}

@@ -1,9 +1,9 @@
 package stackstate
 
 import (
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/overlay"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Draft is a bucket whose writes stay in memory, so that a plan can start from state that is not saved yet. Once it has been written, it is
@@ -18,7 +18,7 @@ func (b Bucket) Draft() Draft {
 }
 
 // Writer returns a writer that needs no lock.
-func (d Draft) Writer(at runlog.StateAddress) Writer { return Writer{Files: d.Of(at)} }
+func (d Draft) Writer(at addrs.StateAddress) Writer { return Writer{Files: d.Of(at)} }
 
 // draftETag includes the ETag of the stored object. A plan that was made from the draft is then stale if the stored object changes.
 func draftETag(cond objectstore.Condition) string { return "draft of " + cond.IfMatch }

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"sync/atomic"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // DryRun returns a bucket and a writer that need no lock, because they refuse every write. attempted reports whether they had to.
-func (b Bucket) DryRun(at runlog.StateAddress) (dry Bucket, files Writer, attempted func() bool) {
+func (b Bucket) DryRun(at addrs.StateAddress) (dry Bucket, files Writer, attempted func() bool) {
 	objects := &readOnly{Store: b.shared.Objects}
 	dry = b.Through(func(objectstore.Store) objectstore.Store { return objects })
 	return dry, Writer{Files: dry.Of(at)}, objects.writeAttempted.Load

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // UpdateExports records the stack's exports in the exports index (a lookup file) of the stack's region. A nil map removes them. The index
@@ -58,7 +58,7 @@ func (f Files) accountStores(sameRegion bool) []scopedStore {
 
 // LookupExport finds an export in the stack's account and region. It also returns the address of the exporting stack. It ignores the
 // stack's own exports, and returns state.ErrNotFound if there is no match.
-func (f Files) LookupExport(ctx context.Context, name string) (found state.Export, at runlog.StateAddress, err error) {
+func (f Files) LookupExport(ctx context.Context, name string) (found state.Export, at addrs.StateAddress, err error) {
 	stores := f.accountStores(true)
 	if len(stores) > 1 {
 		// Search under the account's prefix again at the end, in case the exporting stack has just been moved there.
@@ -69,8 +69,8 @@ func (f Files) LookupExport(ctx context.Context, name string) (found state.Expor
 			ctx = objectstore.Fresh(ctx)
 		}
 		if found, err = s.LookupExportIn(ctx, s.scope, f.Region, name, f.ref()); !state.IsNotFound(err) {
-			ref := runlog.StackRef{Account: f.Account, Region: found.ProducerRegion, Name: found.ProducerStack}
-			return found, runlog.StateAddress{StackRef: ref, AccountPrefix: s.prefixed}, err
+			ref := addrs.StackRef{Account: f.Account, Region: found.ProducerRegion, Name: found.ProducerStack}
+			return found, addrs.StateAddress{StackRef: ref, AccountPrefix: s.prefixed}, err
 		}
 	}
 	return found, at, err

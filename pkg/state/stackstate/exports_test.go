@@ -3,8 +3,8 @@ package stackstate_test
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestAnExportUnderTheSharedKeysIsFoundOnlyInItsAccount(t *testing.T) {
@@ -16,7 +16,7 @@ func TestAnExportUnderTheSharedKeysIsFoundOnlyInItsAccount(t *testing.T) {
 	f.check(f.store.UpdateExports(t.Context(), region, "network", region, exports))
 
 	for account, want := range map[string]bool{dev: true, own: false, prod: false} {
-		importer := f.Of(runlog.StateAddress{StackRef: web(account), AccountPrefix: account != own})
+		importer := f.Of(addrs.StateAddress{StackRef: web(account), AccountPrefix: account != own})
 		_, _, err := importer.LookupExport(t.Context(), "vpc")
 		if !state.IsNotFound(err) {
 			f.check(err)

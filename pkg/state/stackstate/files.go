@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Files gives access to the files of one stack: its state, its sidecar (Slipway's metadata about the state), its lock, the queue for that
@@ -15,7 +15,7 @@ import (
 //
 // Changing the files takes a Writer. Only the history also gets the runs that never had the lock.
 type Files struct {
-	runlog.StateAddress
+	addrs.StateAddress
 	bucket Bucket
 	store  *state.Store
 }

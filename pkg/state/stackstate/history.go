@@ -8,12 +8,12 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -28,12 +28,12 @@ type movesFile struct {
 	moves.History
 }
 
-func (b Bucket) movesKey(stack runlog.StackRef) string {
+func (b Bucket) movesKey(stack addrs.StackRef) string {
 	return layout.MoveHistory.Key(b.Prefix(), stack.Account, partition.Region(stack.Region), state.OutermostStack(stack.Name))
 }
 
 // Moves returns what the bucket remembers about the addresses of a stack and its nested stacks. After an error it is empty.
-func (b Bucket) Moves(ctx context.Context, stack runlog.StackRef) (moves.History, error) {
+func (b Bucket) Moves(ctx context.Context, stack addrs.StackRef) (moves.History, error) {
 	file, _, err := b.loadMoves(ctx, b.movesKey(stack))
 	return file.History, err
 }
@@ -57,7 +57,7 @@ func (b Bucket) loadMoves(ctx context.Context, key string) (file movesFile, etag
 }
 
 // UpdateMoves changes what Moves returns, and writes nothing if that stays the same. change must be idempotent.
-func (b Bucket) UpdateMoves(ctx context.Context, stack runlog.StackRef, change func(*moves.History)) error {
+func (b Bucket) UpdateMoves(ctx context.Context, stack addrs.StackRef, change func(*moves.History)) error {
 	key := b.movesKey(stack)
 	shared := objectstore.Shared{Store: b.shared.Objects, Key: key, Clock: b.Clock(), Attempts: movesAttempts}
 	return shared.Update(ctx, func() ([]byte, string, error) {

@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // inventoryReads is how many sidecars Inventory reads at once. The number is high because sidecars are small and a user is waiting for the
@@ -22,7 +22,7 @@ const inventoryReads = 64
 
 // Listed describes a stack that was found by listing the objects in the state bucket.
 type Listed struct {
-	runlog.StateAddress
+	addrs.StateAddress
 	// Object describes the state file. Its Key is "" if the stack has only a lock.
 	Object objectstore.Info
 	// Locked is true if the stack has a lock. Journal is true if the stack has a rollback journal.
@@ -100,10 +100,10 @@ func (f Files) Family(ctx context.Context) ([]Listed, error) {
 // byStack groups the keys below the bucket's prefix by stack. The result version1 is true if any state is in format version 1, whose keys
 // have no region.
 func (b Bucket) byStack(infos []objectstore.Info) (all []Listed, version1 bool) {
-	found := map[runlog.StateAddress]Listed{}
+	found := map[addrs.StateAddress]Listed{}
 	prefix := b.Prefix() + "/"
 	for _, info := range infos {
-		var at runlog.StateAddress
+		var at addrs.StateAddress
 		parts := strings.Split(strings.TrimPrefix(info.Key, prefix), "/")
 		if len(parts) > 2 && parts[0] == layout.AccountsFolder {
 			at.Account = parts[1]
@@ -146,7 +146,7 @@ func (b Bucket) withVersion1(ctx context.Context, all []Listed, infos []objectst
 	}
 	for _, ref := range refs {
 		if _, listed := byKey[b.shared.StateKey(ref.Stack, ref.Region)]; !listed {
-			at := runlog.StateAddress{StackRef: runlog.StackRef{Name: ref.Stack, Region: ref.Region}}
+			at := addrs.StateAddress{StackRef: addrs.StackRef{Name: ref.Stack, Region: ref.Region}}
 			all = append(all, Listed{StateAddress: at, Object: byKey[layout.LegacyState.Key(b.Prefix(), ref.Stack)]})
 		}
 	}

@@ -27,8 +27,8 @@ import (
 //
 // Some states don't record their account. The argument assumed is the account that the user has specified for such states. If assumed is
 // empty, Locate still returns the address of such a state, but Occupant returns an error that asks the user for the account.
-func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string) (runlog.StateAddress, error) {
-	at := runlog.StateAddress{StackRef: ref}
+func (b Bucket) Locate(ctx context.Context, ref addrs.StackRef, assumed string) (addrs.StateAddress, error) {
+	at := addrs.StateAddress{StackRef: ref}
 	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == layout.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
 		return at, diag.Diagnostics{{
 			Severity: diag.Error, Code: "invalid_stack_name", Summary: fmt.Sprintf("%q does not name a stack", state.Printable(ref.String())),
@@ -57,7 +57,7 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 // Find returns the files of a stack for read-only use. It never returns the files of another account's stack that has the same name and
 // region. In that case, the result points to an address that has no files. A state that records no account is assumed to belong to the
 // bucket's own account.
-func (b Bucket) Find(ctx context.Context, ref runlog.StackRef) (Files, error) {
+func (b Bucket) Find(ctx context.Context, ref addrs.StackRef) (Files, error) {
 	at, err := b.Locate(ctx, ref, b.Account())
 	if err != nil || !b.isOwn(ref.Account) {
 		return b.Of(at), err
@@ -97,7 +97,7 @@ func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.S
 }
 
 func (f Files) unknownAccount() error {
-	listed := runlog.StackRef{Account: f.bucket.Account(), Region: f.Region, Name: f.Name}
+	listed := addrs.StackRef{Account: f.bucket.Account(), Region: f.Region, Name: f.Name}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "state_account_unknown", Stack: f.Name, Account: f.Account,
 		Summary: fmt.Sprintf("the state of stack %s in %s does not say which account it belongs to", f.Name, f.Region),

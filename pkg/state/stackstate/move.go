@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -34,7 +35,7 @@ type Mover struct {
 // MakeRoom moves another account's stack away from the keys without an account prefix, so that a stack in the bucket's own account can use
 // them. The argument occupant is the account of the stack to move. h is the run log's record of the run that holds the lock at those keys.
 // MakeRoom returns the updated record. A diag.Diagnostics error means that nothing was moved.
-func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.StackRef, occupant string) (runlog.Header, error) {
+func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack addrs.StackRef, occupant string) (runlog.Header, error) {
 	stack.Account = occupant
 	if !slices.Contains(h.Moving, stack) {
 		if err := m.checkIdle(ctx, stack); err != nil {
@@ -53,7 +54,7 @@ func (m Mover) MakeRoom(ctx context.Context, h runlog.Header, stack runlog.Stack
 
 // checkIdle returns an error if the stack has an unfinished run whose lock was force-unlocked. Such a stack must not be moved, because
 // recovering the run writes the state without a lock.
-func (m Mover) checkIdle(ctx context.Context, stack runlog.StackRef) error {
+func (m Mover) checkIdle(ctx context.Context, stack addrs.StackRef) error {
 	open, err := m.Log.ListRuns(ctx, runlog.Filter{Stack: stack, Open: true})
 	if err != nil {
 		return fmt.Errorf("listing the open runs of stack %s: %w", stack, err)
@@ -89,12 +90,12 @@ func ended(err error) bool {
 // stack's locks.
 type move struct {
 	Bucket Bucket
-	Stack  runlog.StackRef
+	Stack  addrs.StackRef
 	Owner  string
 }
 
 func (m move) ends() (from, to Files) {
-	return m.Bucket.Of(runlog.StateAddress{StackRef: m.Stack}), m.Bucket.Of(runlog.StateAddress{StackRef: m.Stack, AccountPrefix: true})
+	return m.Bucket.Of(addrs.StateAddress{StackRef: m.Stack}), m.Bucket.Of(addrs.StateAddress{StackRef: m.Stack, AccountPrefix: true})
 }
 
 func (m move) run(ctx context.Context) error {

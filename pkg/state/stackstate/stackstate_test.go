@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -42,8 +43,8 @@ func (f fixture) check(err error) {
 	}
 }
 
-func web(account string) runlog.StackRef {
-	return runlog.StackRef{Account: account, Region: region, Name: "web"}
+func web(account string) addrs.StackRef {
+	return addrs.StackRef{Account: account, Region: region, Name: "web"}
 }
 
 // save stores a stack that has one resource for each given pair of type and physical ID. If gen is nil, no sidecar is stored.
@@ -63,7 +64,7 @@ func (f fixture) save(store *state.Store, name string, gen *state.Generation, re
 }
 
 // lock creates a run for a stack. The run acquires the stack's lock under the shared (unprefixed) keys.
-func (f fixture) lock(stack runlog.StackRef, runID string) runlog.Header {
+func (f fixture) lock(stack addrs.StackRef, runID string) runlog.Header {
 	f.Helper()
 	h, err := f.log.CreateRun(f.Context(), runlog.Header{RunID: runID, Stack: stack, Owner: state.Owner("me", runID), Status: runlog.StatusNew})
 	f.check(err)
@@ -131,7 +132,7 @@ func TestTheAccountOfStateUnderTheSharedKeysIsInferred(t *testing.T) {
 			c.prepare(f)
 			for _, account := range []string{own, dev, prod} {
 				for _, name := range []string{"web", "web~Inner"} {
-					at, err := f.Locate(t.Context(), runlog.StackRef{Account: account, Region: region, Name: name}, "")
+					at, err := f.Locate(t.Context(), addrs.StackRef{Account: account, Region: region, Name: name}, "")
 					if want := account != own && !slices.Contains(c.shared, account); err != nil || at.AccountPrefix != want {
 						t.Errorf("%s of %s is at %+v, want AccountPrefix %t: %v", name, account, at, want, err)
 					}
@@ -149,7 +150,7 @@ func TestStateWithoutAnAccountMayNeedAnExplicitAccount(t *testing.T) {
 	for _, c := range []struct{ account, assumed, occupant, refusal string }{
 		{account: own}, {account: own, assumed: dev, occupant: dev}, {account: dev, assumed: dev}, {account: dev, refusal: "--state-account"},
 	} {
-		occupant, err := f.Of(runlog.StateAddress{StackRef: web(c.account)}).Occupant(t.Context(), rec, nil, c.assumed)
+		occupant, err := f.Of(addrs.StateAddress{StackRef: web(c.account)}).Occupant(t.Context(), rec, nil, c.assumed)
 		refused, _ := errors.AsType[diag.Diagnostics](err)
 		if occupant != c.occupant || (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(refused[0].Next, c.refusal) {
 			t.Errorf("%+v: the occupant is %q: %v", c, occupant, err)
@@ -161,7 +162,7 @@ func TestStateWithoutAnAccountMayNeedAnExplicitAccount(t *testing.T) {
 }
 
 func TestAnIdentityCanNotNameTheKeysOfAnother(t *testing.T) {
-	for _, ref := range []runlog.StackRef{
+	for _, ref := range []addrs.StackRef{
 		{Account: own, Name: "_accounts", Region: dev + "/web/" + region},
 		{Account: own, Name: "_accounts/" + dev + "/web", Region: region},
 		{Account: dev + "/web", Name: "x", Region: region},
@@ -171,14 +172,14 @@ func TestAnIdentityCanNotNameTheKeysOfAnother(t *testing.T) {
 		}
 	}
 	// Earlier releases and cdkd have stored stacks whose names contain a slash, and commands must still find those stacks.
-	if _, err := newFixture(t).Locate(t.Context(), runlog.StackRef{Account: own, Name: "<b>web</b>", Region: region}, ""); err != nil {
+	if _, err := newFixture(t).Locate(t.Context(), addrs.StackRef{Account: own, Name: "<b>web</b>", Region: region}, ""); err != nil {
 		t.Errorf("a name with a slash has no address: %v", err)
 	}
 }
 
 func TestARunRefusesAnAddressThatIsOutOfDate(t *testing.T) {
 	f := newFixture(t)
-	shared, prefixed := f.Of(runlog.StateAddress{StackRef: web(dev)}), f.Of(runlog.StateAddress{StackRef: web(dev), AccountPrefix: true})
+	shared, prefixed := f.Of(addrs.StateAddress{StackRef: web(dev)}), f.Of(addrs.StateAddress{StackRef: web(dev), AccountPrefix: true})
 	if shared.Confirm(t.Context(), false) == nil || prefixed.Confirm(t.Context(), false) != nil {
 		t.Error("a new stack must be created below its account's prefix")
 	}
@@ -201,8 +202,8 @@ func TestListsNameEveryAccount(t *testing.T) {
 	f.save(f.store, "api", nil)
 	f.save(f.store.OfAccount(prod), "web", &state.Generation{Account: prod})
 	all, err := f.List(t.Context())
-	want := []runlog.StateAddress{
-		{StackRef: runlog.StackRef{Account: own, Region: region, Name: "api"}}, {StackRef: web(dev)}, {StackRef: web(prod), AccountPrefix: true},
+	want := []addrs.StateAddress{
+		{StackRef: addrs.StackRef{Account: own, Region: region, Name: "api"}}, {StackRef: web(dev)}, {StackRef: web(prod), AccountPrefix: true},
 	}
 	if err != nil || !slices.Equal(all, want) {
 		t.Errorf("the stacks are %v, want %v: %v", all, want, err)
@@ -268,7 +269,7 @@ func TestAMoveSurvivesACrashAtEveryCall(t *testing.T) {
 		}
 		// Wherever the move was interrupted, a reader must find both the stack and its nested stack.
 		for _, name := range []string{"web", "web~Inner"} {
-			files, err := f.Find(t.Context(), runlog.StackRef{Account: dev, Region: region, Name: name})
+			files, err := f.Find(t.Context(), addrs.StackRef{Account: dev, Region: region, Name: name})
 			f.check(err)
 			if _, _, err := files.Load(t.Context()); err != nil {
 				t.Errorf("crash at call %d: %v", crashAt, err)
@@ -303,7 +304,7 @@ func moveNestedStackAlone(t *testing.T, saved state.Generation) {
 		f.check(err)
 		f.save(f.store, "web~Kept", &saved)
 		f.check(f.store.KeepRetained(t.Context(), "web~Kept", region, nil))
-		f.check(f.Of(runlog.StateAddress{StackRef: web(dev)}).Confirm(t.Context(), false))
+		f.check(f.Of(addrs.StateAddress{StackRef: web(dev)}).Confirm(t.Context(), false))
 		h := f.lock(web(own), "mover")
 		if occupant, err := f.Of(h.State()).Occupant(t.Context(), nil, nil, ""); occupant != dev || err != nil {
 			t.Fatalf("got the occupant %q and error %v, want %s", occupant, err, dev)
@@ -377,7 +378,7 @@ func TestADelayedMoverDoesNotChangeTheMovedStack(t *testing.T) {
 				slow := f.Through(func(objects objectstore.Store) objectstore.Store {
 					return intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
 						if calls++; calls == holdAt {
-							h.Moving = []runlog.StackRef{web(dev)}
+							h.Moving = []addrs.StackRef{web(dev)}
 							f.check(stackstate.Mover{Bucket: f.Bucket, Log: f.log}.Finish(t.Context(), h))
 							for key := range f.contents() {
 								if strings.Contains(key, layout.AccountsFolder) {

@@ -8,15 +8,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Summary is what a search has found in the state of one stack.
 type Summary[T any] struct {
-	runlog.StateAddress
+	addrs.StateAddress
 	Value T
 	// Err is set if the state could not be read.
 	Err error
@@ -27,12 +27,12 @@ type Summary[T any] struct {
 type Summaries[T any] struct {
 	// accounts has the accounts of the states without an account prefix, where they are recorded.
 	accounts objectstore.ByETag[state.Ref, string]
-	values   objectstore.ByETag[runlog.StateAddress, T]
+	values   objectstore.ByETag[addrs.StateAddress, T]
 }
 
 // Of returns a summary of each stack that Bucket.ListAccount would return, in the same order. summarize must be the same pure function in
 // every call, and the caller must not change its results. The cache is used only if the bucket's store has a state.SearchCache.
-func (c *Summaries[T]) Of(ctx context.Context, b Bucket, account string, summarize func(runlog.StackRef, *state.Record) T) ([]Summary[T], error) {
+func (c *Summaries[T]) Of(ctx context.Context, b Bucket, account string, summarize func(addrs.StackRef, *state.Record) T) ([]Summary[T], error) {
 	if b.shared.Searches == nil {
 		c = new(Summaries[T])
 	}
@@ -70,7 +70,7 @@ func (c *Summaries[T]) Of(ctx context.Context, b Bucket, account string, summari
 
 // readShared is read for a state without an account prefix. The state of another account counts as not found.
 func (c *Summaries[T]) readShared(
-	ctx context.Context, b Bucket, account string, ref state.Ref, listed string, summarize func(runlog.StackRef, *state.Record) T,
+	ctx context.Context, b Bucket, account string, ref state.Ref, listed string, summarize func(addrs.StackRef, *state.Record) T,
 ) (_ Summary[T], err error) {
 	owner, known := c.accounts.Get(ref, listed)
 	if !known {
@@ -81,7 +81,7 @@ func (c *Summaries[T]) readShared(
 	if cmp.Or(owner, b.Account(), account) != account {
 		return Summary[T]{Err: state.ErrNotFound}, nil
 	}
-	at := runlog.StateAddress{StackRef: runlog.StackRef{Account: account, Region: ref.Region, Name: ref.Stack}}
+	at := addrs.StateAddress{StackRef: addrs.StackRef{Account: account, Region: ref.Region, Name: ref.Stack}}
 	s, etag := c.read(ctx, b.Of(at), listed, summarize)
 	// The account belongs to the listed version only if the state has not been replaced around the read of the account.
 	if owner != "" && etag == listed {
@@ -91,7 +91,7 @@ func (c *Summaries[T]) readShared(
 }
 
 // read summarizes a state that had the given ETag in the listing. It also returns the ETag of the version that it has used, if it knows it.
-func (c *Summaries[T]) read(ctx context.Context, f Files, listed string, summarize func(runlog.StackRef, *state.Record) T) (Summary[T], string) {
+func (c *Summaries[T]) read(ctx context.Context, f Files, listed string, summarize func(addrs.StackRef, *state.Record) T) (Summary[T], string) {
 	if value, ok := c.values.Get(f.StateAddress, listed); ok {
 		return Summary[T]{StateAddress: f.StateAddress, Value: value}, listed
 	}

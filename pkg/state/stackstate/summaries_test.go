@@ -7,13 +7,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func countResources(_ runlog.StackRef, rec *state.Record) int { return len(rec.Resources) }
+func countResources(_ addrs.StackRef, rec *state.Record) int { return len(rec.Resources) }
 
 func TestSummariesCoverTheStacksOfAnAccount(t *testing.T) {
 	f := newFixture(t)
@@ -30,7 +30,7 @@ func TestSummariesCoverTheStacksOfAnAccount(t *testing.T) {
 		f.check(err)
 		all, err := cache.Of(t.Context(), f.Bucket, account, countResources)
 		f.check(err)
-		got := collections.Map(all, func(s stackstate.Summary[int]) runlog.StateAddress { return s.StateAddress })
+		got := collections.Map(all, func(s stackstate.Summary[int]) addrs.StateAddress { return s.StateAddress })
 		if len(got) == 0 || !slices.Equal(got, want) {
 			t.Errorf("account %s has %v, want %v", account, got, want)
 		}

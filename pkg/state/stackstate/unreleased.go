@@ -8,12 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // LockNotReleased returns the warning of a run that has its result, and could not release its locks. stack is the zero value if the run has
 // locked several stacks, and only the cause says which one is left.
-func LockNotReleased(stack runlog.StackRef, cause error) diag.Diagnostic {
+func LockNotReleased(stack addrs.StackRef, cause error) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.LockNotReleased, Stack: stack.Name, Summary: "the run has ended, but its lock could not be released", Detail: cause.Error(),
 	}

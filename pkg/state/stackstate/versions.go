@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // History holds the S3 object versions of a stack's state and sidecar files. It is not safe for concurrent use.
@@ -46,7 +45,7 @@ type Snapshot struct {
 func (f Files) History(ctx context.Context) (*History, error) {
 	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
-		stack := runlog.StackRef{Account: f.Account, Region: f.Region, Name: f.Name}
+		stack := addrs.StackRef{Account: f.Account, Region: f.Region, Name: f.Name}
 		return nil, h.errorDiagnostics("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
 			"To back up the state, save what `slipway state pull "+addrs.InCommand(stack)+"` prints. `slipway state push --help` says how to restore it.")
 	}

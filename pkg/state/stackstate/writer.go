@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -43,7 +44,7 @@ func (f Files) Writer(ctx context.Context, fence Fence) (Writer, error) {
 }
 
 // Nested returns the writer for the rollback journal of a nested stack. That journal continues its parent's, whose lock protects it.
-func (w Writer) Nested(at runlog.StateAddress) Writer {
+func (w Writer) Nested(at addrs.StateAddress) Writer {
 	w.Files = w.bucket.Of(at)
 	return w
 }

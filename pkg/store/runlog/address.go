@@ -1,23 +1,22 @@
 package runlog
 
-// String returns "account/region/name", which uniquely identifies the stack.
-func (r StackRef) String() string { return r.Account + "/" + r.Region + "/" + r.Name }
-
-// StateAddress says where the state of a stack is stored.
-type StateAddress struct {
-	StackRef
-	// AccountPrefix is true if the state's S3 key has a prefix for the stack's account. It is false for stacks in the bucket's own account,
-	// and for state written by release 0.2.0 or earlier. Their keys are the same as in cdkd, whose state format Slipway uses.
-	AccountPrefix bool `json:"accountPrefix,omitempty"`
-}
-
-// Named returns the address of another stack with the same account, region and prefix, such as a nested stack.
-func (a StateAddress) Named(name string) StateAddress {
-	a.Name = name
-	return a
-}
+import "github.com/slipway-cdk/slipway/pkg/resource/addrs"
 
 // State returns the address of the state of the run's stack.
-func (h Header) State() StateAddress {
-	return StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix}
+func (h Header) State() addrs.StateAddress {
+	return addrs.StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix}
+}
+
+// StacksOf returns the set of the stacks that the runs worked on.
+func StacksOf(runs []Header) *addrs.Set {
+	s := &addrs.Set{}
+	for _, h := range runs {
+		s.Add(h.Stack)
+	}
+	return s
+}
+
+// StackOf returns the stack that an event is about. Events of release 0.2.0 and earlier have no account.
+func StackOf(e Event) addrs.StackRef {
+	return addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
 }

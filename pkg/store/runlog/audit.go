@@ -1,6 +1,10 @@
 package runlog
 
-import "time"
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+)
 
 // Audit records who requested a run and what they requested. All callers of a control plane can read it, so it contains only names, such
 // as those of stacks and options, and no values.
@@ -47,7 +51,7 @@ type Revert struct {
 
 // AuditedStack is a requested stack and the ARN of the role that it is deployed with, if any.
 type AuditedStack struct {
-	StackRef
+	addrs.StackRef
 	Role string `json:"role,omitempty"`
 }
 
@@ -77,5 +81,5 @@ type Review struct {
 	At      time.Time `json:"at"`
 	Comment string    `json:"comment,omitempty"`
 	// Stacks are the stacks that the decision is for.
-	Stacks []StackRef `json:"stacks"`
+	Stacks []addrs.StackRef `json:"stacks"`
 }

@@ -23,6 +23,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -97,13 +98,6 @@ const (
 // AssetOperation is the stored Op.Kind of an operation that publishes an asset.
 const AssetOperation = "asset"
 
-// StackRef is the identity of a stack: its account, region and name.
-type StackRef struct {
-	Account string `json:"account"`
-	Region  string `json:"region"`
-	Name    string `json:"name"`
-}
-
 // Counts says how many resources a run has handled, by outcome.
 type Counts struct {
 	Created   int `json:"created"`
@@ -143,7 +137,7 @@ type Header struct {
 	Kind    Kind    `json:"kind"`
 	Command Command `json:"command"`
 	// Stack is the stack that the run works on. It is zero for the overall run of a deployment, which covers several stacks.
-	Stack StackRef `json:"stack"`
+	Stack addrs.StackRef `json:"stack"`
 	// Root is the ID of the overall run of the deployment that this run belongs to. For that overall run itself, Root equals RunID.
 	Root   string `json:"root"`
 	Parent string `json:"parent,omitempty"`
@@ -153,7 +147,7 @@ type Header struct {
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 	// Moving is set if the S3 keys that this run needs for its state are occupied by the state of stacks in other accounts. It lists those
 	// stacks. The run frees the keys by moving each listed stack's state under a prefix for that stack's account.
-	Moving []StackRef `json:"moving,omitempty"`
+	Moving []addrs.StackRef `json:"moving,omitempty"`
 
 	Status Status `json:"status"`
 	Result Result `json:"result,omitempty"`
@@ -393,7 +387,7 @@ type Unsent struct {
 
 // Filter narrows ListRuns. Fields with the zero value match everything.
 type Filter struct {
-	Stack StackRef // only the non-empty fields of the StackRef must match
+	Stack addrs.StackRef // only the non-empty fields of the StackRef must match
 	Root  string
 	// Open excludes CLOSED runs. The cost of such a listing does not grow with the number of closed runs.
 	Open  bool
@@ -415,8 +409,8 @@ type Store interface {
 	ListRuns(ctx context.Context, f Filter) ([]Header, error)
 
 	// SetHead records which run is a stack's current run. The method Head returns the ID that was recorded, or "" if there is none.
-	SetHead(ctx context.Context, stack StackRef, runID string) error
-	Head(ctx context.Context, stack StackRef) (string, error)
+	SetHead(ctx context.Context, stack addrs.StackRef, runID string) error
+	Head(ctx context.Context, stack addrs.StackRef) (string, error)
 
 	// PutOp atomically checks two conditions and stores an operation record. First, the run's header must have the status `in` and the
 	// epoch op.Epoch. Otherwise another process has taken the run over, and PutOp returns ErrFenced. Second, the stored record must have

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -105,8 +106,8 @@ func (a *account) awaitUnfinishedStream(ctx context.Context, u *user, runs runlo
 	})
 	a.respond("Awaited", 1)
 	await("the cancelled run to close", func() bool { return must(runs.Header(ctx, cancelled)).Status == runlog.StatusClosed })
-	stack := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "unwritable"}
-	must(a.asCaller(ctx).Queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{stack}}))
+	stack := addrs.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "unwritable"}
+	must(a.asCaller(ctx).Queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []addrs.StackRef{stack}}))
 
 	// The waiting update keeps the value that it has read, although the secret changes.
 	commit := &fakeaws.Secret{Versions: map[string]string{}}

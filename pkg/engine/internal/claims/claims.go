@@ -13,12 +13,12 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Mode says what a run does with the thing that it claims. A higher mode includes the lower ones. The numbers are stored.
@@ -52,7 +52,7 @@ func Export(region, name string, mode Mode) Claim {
 
 // Claimant is the run of an outermost stack. It also holds the claims of its nested stacks, because it can roll them back.
 type Claimant struct {
-	Stack         runlog.StackRef `json:"stack"`
+	Stack         addrs.StackRef  `json:"stack"`
 	AccountPrefix bool            `json:"accountPrefix,omitempty"`
 	RunID         string          `json:"runId"`
 	Deployment    string          `json:"deployment"`
@@ -89,7 +89,7 @@ const (
 
 // Take gives a claimant all the wanted claims, or none if it returns a conflict. It is idempotent. together are the stacks of the claimant's
 // deployment, which continues from their failed runs.
-func (s Store) Take(ctx context.Context, self Claimant, wanted []Claim, together []runlog.StackRef) (*Conflict, error) {
+func (s Store) Take(ctx context.Context, self Claimant, wanted []Claim, together []addrs.StackRef) (*Conflict, error) {
 	key := layout.Claims.Key(s.States.Prefix(), self.Stack.Account)
 	r := &request{self: self, wanted: wanted, together: together}
 	err := s.Batches.join(ctx, key+" "+self.Deployment, r, func(batch []*request) error { return s.write(ctx, key, batch) })
@@ -103,7 +103,7 @@ func (s Store) Take(ctx context.Context, self Claimant, wanted []Claim, together
 type request struct {
 	self     Claimant
 	wanted   []Claim
-	together []runlog.StackRef
+	together []addrs.StackRef
 	conflict *Conflict
 }
 
@@ -137,7 +137,7 @@ func (s Store) write(ctx context.Context, key string, batch []*request) error {
 
 // add returns the claimants after self has taken the wanted claims. It removes those that no longer count, if they are in the way or
 // among the first checks of the list.
-func (s Store) add(ctx context.Context, all []Claimant, checks int, self Claimant, wanted []Claim, together []runlog.StackRef) ([]Claimant, *Conflict, error) {
+func (s Store) add(ctx context.Context, all []Claimant, checks int, self Claimant, wanted []Claim, together []addrs.StackRef) ([]Claimant, *Conflict, error) {
 	self.Claims = map[string]Mode{}
 	var unchecked, checked []Claimant
 	for i, other := range all {
@@ -191,7 +191,7 @@ func neededForRollback(held, wanted Mode) bool { return held == Change || held =
 // status reports whether a claimant's claims still count, and returns its lock if it has one. It uses the stack's files and not the run log,
 // because --direct and a control plane can share a bucket. A run writes its rollback journal before it releases its lock.
 func (s Store) status(ctx context.Context, h Claimant) (_ *state.StandingLock, counts bool, _ error) {
-	files := s.States.Of(runlog.StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix})
+	files := s.States.Of(addrs.StateAddress{StackRef: h.Stack, AccountPrefix: h.AccountPrefix})
 	if !h.AccountPrefix && h.Stack.Account != s.States.Account() { // Its state may have been moved since.
 		var err error
 		if files, err = s.States.Find(ctx, h.Stack); err != nil {

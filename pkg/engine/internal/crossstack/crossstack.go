@@ -15,9 +15,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Path returns the path of a stack's resource.
@@ -35,7 +35,7 @@ type Forecast struct {
 	// Exports are the family's present and former exports, and the outputs of its outermost stack, sorted by name.
 	Exports []Export `json:"exports,omitempty"`
 	// Readers are the stacks that may read an output with a role, usually from another account. No search of the states finds them.
-	Readers []runlog.StackRef `json:"readers,omitempty"`
+	Readers []addrs.StackRef `json:"readers,omitempty"`
 	// Written are the SSM parameters that the family reads and an earlier stack of the deployment writes.
 	Written []string `json:"written,omitempty"`
 	// Approved is true if the values from outside have to be those of the plan that was shown.
@@ -123,7 +123,7 @@ type Stored struct {
 	// Sources has Export.Sources by the export's name. Only the outermost stack has it, for its whole family.
 	Sources map[string][]string `json:"sources,omitempty"`
 	// Readers is Forecast.Readers.
-	Readers []runlog.StackRef `json:"readers,omitempty"`
+	Readers []addrs.StackRef `json:"readers,omitempty"`
 	// Imports are the imported values that the stack's resources may have, or that a rollback may restore.
 	Imports []Import `json:"imports,omitempty"`
 	// Dependencies has the dependencies that a nested stack has had since its last complete cleanup, by its logical ID, if they have

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
@@ -25,7 +26,7 @@ const cdkBucket = "cdk-hnb659fds-assets-" + account + "-" + region
 
 func (w *world) keepsCDKStorage(stack string, want bool) {
 	w.Helper()
-	ref := runlog.StackRef{Account: account, Region: region, Name: stack}
+	ref := addrs.StackRef{Account: account, Region: region, Name: stack}
 	got, err := stackstate.ReadCDKStorage(w.Context(), stackstate.New(w.States(w.clock), nil), ref)
 	w.must(err)
 	if got != want {
@@ -205,7 +206,7 @@ func TestANewStackKeepsTheAssetStorageOfItsMovedResources(t *testing.T) {
 			w.succeeded(w.run(w.prepared("New", plainDeploy, moves.FileName, `{"moves": [{"from": "App.Site", "to": "New.Site"}]}`)))
 		},
 		"in a refactor": func(w *world) {
-			old := request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: "App"}}
+			old := request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}}
 			in := tasks.RefactorInput{Moves: []tasks.Move{{From: "App.Site", To: "New.Site"}}}
 			w.succeeded(w.task(tasks.Refactor, in, old, w.stack("New", resources(object{"Site": site()}))))
 		},
@@ -259,7 +260,7 @@ func TestTheCheckListsWhatTheMoveOfAssetsWillDo(t *testing.T) {
 		}
 		return ""
 	}
-	app := request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: "App"}}
+	app := request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}}
 	const want = "restart Group, Host, Service; replace Layer, Task; send an Update to the handler of Copy; upload the app's code to Worker"
 	if got := listed(app); got != want {
 		t.Errorf("the move will %s, want: %s", got, want)

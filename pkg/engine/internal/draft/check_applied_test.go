@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -52,7 +53,7 @@ func (w *world) addStack(name string, template object, live map[string]object) *
 // checked runs the check of App, and compares its verdict. Each of the texts must be in a finding.
 func (w *world) checked(verdict string, texts ...string) {
 	w.Helper()
-	got := run.CheckMigration(w.Context(), w.engine, request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: "App"}})
+	got := run.CheckMigration(w.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
 	findings := string(w.encode(got.Findings))
 	if got.Verdict != verdict || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(findings, text) }) {
 		w.Errorf("the verdict is %s with %s, want %s with %q", got.Verdict, findings, verdict, texts)

@@ -17,11 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema/permissions"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // notReady says why the check flags some records of a type.
@@ -77,7 +77,7 @@ func TestTheCheckAcceptsRecordedResources(t *testing.T) {
 		w.engine.Providers = &provider.Registry{Fallback: r}
 		w.engine.Lookups.Inventory = r
 		w.cfn.Add("App", w.encode(map[string]any{"Resources": map[string]any{"X": map[string]any{"Type": r.Type, "Properties": r.Declared}}}), ids{"X": r.PhysicalID})
-		got := run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: runlog.StackRef{Account: account, Region: "us-east-1", Name: "App"}})
+		got := run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: "us-east-1", Name: "App"}})
 		counts[got.Verdict]++
 		counts["all"]++
 		for _, f := range got.Findings {

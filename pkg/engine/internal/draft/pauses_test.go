@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // throttledReads throttles every read in the stack App, and records its time.
@@ -41,7 +41,7 @@ func TestThePausesOfAThrottledCheck(t *testing.T) {
 	reads := &throttledReads{Provider: w.cloud, clock: w.clock}
 	w.engine.Providers = &provider.Registry{Fallback: reads}
 
-	run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: "App"}})
+	run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
 
 	if got, want := fmt.Sprint(reads.pauses()), "[1s 2s 3s 4s 5s]"; got != want {
 		t.Errorf("the pauses are %s, want %s", got, want)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -112,7 +113,7 @@ func (w *world) stack(name string, template object) request.Stack {
 	w.Helper()
 	key, err := w.engine.KeepTemplate(w.Context(), w.encode(template), "template")
 	w.must(err)
-	return request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: name}, DisplayName: name, TemplateKey: key}
+	return request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: name}, DisplayName: name, TemplateKey: key}
 }
 
 // outerTemplate and innerTemplate are those of the stack App and of its nested stack Inner.

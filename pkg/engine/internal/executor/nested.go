@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -38,7 +39,7 @@ func unfinishedStack(op runlog.Op, input runstore.OperationInput) (runlog.Op, er
 		after.PhysicalID = before.PhysicalID
 		after.Attributes = before.Attributes
 	} else {
-		after.PhysicalID = nested.PhysicalID(runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}, op.LogicalID)
+		after.PhysicalID = nested.PhysicalID(addrs.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}, op.LogicalID)
 	}
 	after.UnsettledProperties = []string{"TemplateURL"}
 	raw, err := format.Marshal(after)

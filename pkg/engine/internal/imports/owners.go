@@ -13,11 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -72,7 +72,7 @@ func (a *Adopter) Own(ctx context.Context, d *draft.Stack, id string, r *state.R
 		for _, o := range a.owners[key] {
 			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan STACK RESOURCE`."
 			if o.Unused {
-				next = "Release it with " + tasks.RemoveCommand(runlog.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID) + ", then import it."
+				next = "Release it with " + tasks.RemoveCommand(addrs.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID) + ", then import it."
 			}
 			if !o.Unused || o.Ref != here {
 				return d.Refusal("resource_owned", id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -17,7 +18,7 @@ import (
 // Run is a run that requests the lock of a stack.
 type Run struct {
 	ID    string
-	Stack runlog.StateAddress
+	Stack addrs.StateAddress
 	// Owner and Operation are written into the lock.
 	Owner, Operation string
 	// Timeout is how long the run waits for the lock. With 0 or less it does not wait.

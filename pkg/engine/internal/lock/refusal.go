@@ -12,11 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
-func (l Locker) Diagnostic(ctx context.Context, ref runlog.StackRef, result Result) *diag.Diagnostic {
+func (l Locker) Diagnostic(ctx context.Context, ref addrs.StackRef, result Result) *diag.Diagnostic {
 	stack := ref.Name
 	holder, unreleased := l.holdingRun(ctx, result.Held)
 	d := &diag.Diagnostic{
@@ -32,7 +31,7 @@ func (l Locker) Diagnostic(ctx context.Context, ref runlog.StackRef, result Resu
 		d.Detail = result.Held.Summary()
 	case result.Held != nil:
 		held := *result.Held
-		held.Stack = addrs.InCommand(runlog.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack})
+		held.Stack = addrs.InCommand(addrs.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack})
 		d.Detail = held.Error()
 	case result.Ahead > 0:
 		d.Summary = "it is not this run's turn on stack " + stack

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -24,7 +25,7 @@ func TestWhyARunCannotHaveTheLock(t *testing.T) {
 		{"both", held, 2, false, "stack App is locked", "is locked by", "takes its place in the line"},
 		{"it has waited", held, 0, true, "stack App is locked, and the time to wait is over", "is locked by", "give it more time"},
 	} {
-		d := Locker{}.Diagnostic(t.Context(), runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "App"}, Result{Held: c.held, Ahead: c.ahead, TimedOut: c.waited})
+		d := Locker{}.Diagnostic(t.Context(), addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "App"}, Result{Held: c.held, Ahead: c.ahead, TimedOut: c.waited})
 		if d.Summary != c.summary || !strings.Contains(d.Detail, c.detail) || !strings.Contains(d.Next, c.next) || strings.Contains(d.Detail, "waiting for its lock") != (c.ahead > 0) {
 			t.Errorf("%s: got %+v, want the summary %q, the detail %q, the next step %q and %d waiting runs", c.name, d, c.summary, c.detail, c.next, c.ahead)
 		}
@@ -52,7 +53,7 @@ func TestForceUnlockIsAdvisedOnlyWhereNothingElseReleasesTheLock(t *testing.T) {
 	} {
 		info := state.LockInfo{Owner: c.owner, ExpiresAt: now.Add(c.left).UnixMilli()}
 		held := &state.LockedError{Holder: info, Standing: state.StandingLock{LockInfo: info}, Stack: "App", Region: "eu-west-1", Now: now}
-		d := desk.Diagnostic(t.Context(), runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "App"}, Result{Held: held})
+		d := desk.Diagnostic(t.Context(), addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "App"}, Result{Held: held})
 		text := d.Detail + " " + d.Next
 		if !strings.Contains(text, c.advice) || strings.Contains(text, "force-unlock") != strings.Contains(c.advice, "force-unlock") {
 			t.Errorf("%s: %s\nwant only the advice %s", c.name, text, c.advice)

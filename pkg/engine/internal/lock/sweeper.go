@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -44,13 +45,13 @@ func (s Sweeper) Locks(ctx context.Context) error {
 		return fmt.Errorf("looking for locks that were left: %w", err)
 	}
 	var errs []error
-	failed := func(stack runlog.StateAddress, err error) {
+	failed := func(stack addrs.StateAddress, err error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("freeing what closed runs have left of the lock of stack %s: %w", stack.Name, err))
 		}
 	}
 	closed := map[string]runlog.Header{} // by the owner of the lock, which names the run
-	var stacks []runlog.StateAddress
+	var stacks []addrs.StateAddress
 	for _, h := range runs {
 		if h.Status != runlog.StatusClosed || h.Kind != runlog.KindStack || s.Clock.Now().Sub(h.FinishedAt) > sweptFor {
 			continue
@@ -61,7 +62,7 @@ func (s Sweeper) Locks(ctx context.Context) error {
 			stacks = append(stacks, h.State())
 		}
 		for _, moved := range h.Moving { // a late call may have taken this lock after the run had released its own
-			stacks = append(stacks, runlog.StateAddress{StackRef: moved, AccountPrefix: true})
+			stacks = append(stacks, addrs.StateAddress{StackRef: moved, AccountPrefix: true})
 		}
 	}
 	for _, stack := range stacks {
@@ -71,7 +72,7 @@ func (s Sweeper) Locks(ctx context.Context) error {
 }
 
 // releaseLeftover releases a stack's lock if it belongs to a closed run whose execution has ended.
-func (s Sweeper) releaseLeftover(ctx context.Context, stack runlog.StateAddress, closed map[string]runlog.Header) error {
+func (s Sweeper) releaseLeftover(ctx context.Context, stack addrs.StateAddress, closed map[string]runlog.Header) error {
 	held, err := s.States.Of(stack).ReadLock(ctx)
 	if state.IsNotFound(err) {
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -24,7 +25,7 @@ func TestTheSweepFindsTheLockAtTheNewAddressOfAMovedStack(t *testing.T) {
 	store := &state.Store{Objects: objects, Account: own}
 	h, err := log.CreateRun(t.Context(), runlog.Header{
 		RunID: "mover", Kind: runlog.KindStack, Owner: state.Owner("me", "mover"), Status: runlog.StatusClosed, FinishedAt: time.Now(),
-		Stack: runlog.StackRef{Account: own, Region: region, Name: "web"}, Moving: []runlog.StackRef{{Account: other, Region: region, Name: "web"}},
+		Stack: addrs.StackRef{Account: own, Region: region, Name: "web"}, Moving: []addrs.StackRef{{Account: other, Region: region, Name: "web"}},
 	})
 	if err != nil {
 		t.Fatal(err)

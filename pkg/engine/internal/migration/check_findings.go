@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // review adds the findings that need the finished draft of a stack and its nested stacks. The check and the migration both call it, so
@@ -150,7 +149,7 @@ func (c *checker) record(f tasks.CheckFinding, p diag.Diagnostic) {
 
 // announce reports the findings to the caller of a migration, and returns an error if the verdict is "blocked". The notes come last,
 // because a run keeps a limited number of warnings.
-func (c *checker) announce(stack runlog.StackRef) error {
+func (c *checker) announce(stack addrs.StackRef) error {
 	if c.transient != nil {
 		return c.transient
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -50,7 +49,7 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 }
 
 // outputSources returns the stacks whose outputs a stack of CloudFormation reads, also in its nested stacks.
-func outputSources(ctx context.Context, service cfn.Service, reader runlog.StackRef) ([]runlog.StackRef, error) {
+func outputSources(ctx context.Context, service cfn.Service, reader addrs.StackRef) ([]addrs.StackRef, error) {
 	stack, err := service.Stack(ctx, reader.Name)
 	if err != nil || stack == nil || stack.Empty() {
 		return nil, err

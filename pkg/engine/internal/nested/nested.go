@@ -20,11 +20,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -41,11 +41,11 @@ func RunsHeldCleanup(op plan.Operation) bool {
 
 // RunOf returns the ID of the child run for the step of the parent run that has the given idempotency token.
 func RunOf(parent, salt, token string) string {
-	return runstore.ChildRunID(parent+salt, token, runlog.StackRef{})
+	return runstore.ChildRunID(parent+salt, token, addrs.StackRef{})
 }
 
 // PhysicalID returns the physical ID that a nested stack has in its parent's state (docs/maintainers/state-format.md#nested-stacks).
-func PhysicalID(parent runlog.StackRef, logicalID string) string {
+func PhysicalID(parent addrs.StackRef, logicalID string) string {
 	return fmt.Sprintf("arn:cdkd-local:%s:%s:nested-stack/%s/%s", partition.Region(parent.Region), parent.Account, parent.Name, logicalID)
 }
 
@@ -57,18 +57,18 @@ func nameOf(physicalID string) (string, bool) {
 }
 
 // RefOf returns the reference to the nested stack that has the given logical ID in parent.
-func RefOf(parent runlog.StackRef, logicalID string) runlog.StackRef {
+func RefOf(parent addrs.StackRef, logicalID string) addrs.StackRef {
 	parent.Name = state.NestedStackName(parent.Name, logicalID)
 	return parent
 }
 
 // StateOf returns the address of that nested stack's state.
-func StateOf(parent runlog.StateAddress, logicalID string) runlog.StateAddress {
+func StateOf(parent addrs.StateAddress, logicalID string) addrs.StateAddress {
 	return parent.Named(state.NestedStackName(parent.Name, logicalID))
 }
 
 // MustRun reports whether a nested stack has to run even if the properties of its resource are unchanged.
-func MustRun(req request.Request, parent runlog.StackRef, logicalID string) bool {
+func MustRun(req request.Request, parent addrs.StackRef, logicalID string) bool {
 	return slices.Contains(req.Again, runstore.StackID(RefOf(parent, logicalID)))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -188,7 +189,7 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 // unfinished reports whether a failed operation has left changes in a nested stack. That is so if its rollback journal has changes that
 // were not reverted. After a create or its rollback, it is also so if the state has more than orphans. After any other delete, it is so if
 // the stack still has state.
-func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, ref runlog.StateAddress) (bool, error) {
+func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, ref addrs.StateAddress) (bool, error) {
 	if in.Creates() || in.Operation.Action == plan.ActionDelete {
 		ws, err := workingstate.Load(ctx, p.States.Of(ref))
 		if err != nil || ws.Persisted == nil {
@@ -212,8 +213,8 @@ func (p Provider) Read(ctx context.Context, req provider.Request) (provider.Snap
 	if !ours {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Message: req.PhysicalID + " names no nested stack of Slipway's or cdkd's"}
 	}
-	ref := runlog.StackRef{Account: req.Account, Region: req.Region, Name: name}
-	rec, _, err := p.States.Of(runlog.StateAddress{StackRef: ref, AccountPrefix: acting.Of(ctx).AccountPrefix}).Load(ctx)
+	ref := addrs.StackRef{Account: req.Account, Region: req.Region, Name: name}
+	rec, _, err := p.States.Of(addrs.StateAddress{StackRef: ref, AccountPrefix: acting.Of(ctx).AccountPrefix}).Load(ctx)
 	if state.IsNotFound(err) {
 		return provider.Snapshot{}, &provider.Error{Kind: provider.KindNotFound, Message: "nested stack " + name + " has no state"}
 	}

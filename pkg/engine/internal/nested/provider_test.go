@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -23,8 +24,8 @@ func TestOnlyErrorsOfAStoreAreRetried(t *testing.T) {
 
 func TestANestedStackExistsAsLongAsItsState(t *testing.T) {
 	p := Provider{States: stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil)}
-	around := runlog.StackRef{Account: "1", Region: "eu-west-1", Name: "App"}
-	ref, req := StateOf(runlog.StateAddress{StackRef: around}, "Kid"), provider.Request{PhysicalID: PhysicalID(around, "Kid"), Region: around.Region}
+	around := addrs.StackRef{Account: "1", Region: "eu-west-1", Name: "App"}
+	ref, req := StateOf(addrs.StateAddress{StackRef: around}, "Kid"), provider.Request{PhysicalID: PhysicalID(around, "Kid"), Region: around.Region}
 	if done, err := p.result(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: runlog.CommandRollback}); err != nil || !done.Done {
 		t.Errorf("it was taken back to nothing: %+v, %v", done, err)
 	}

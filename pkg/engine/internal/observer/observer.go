@@ -15,15 +15,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Stack observes the resources of one stack. Its methods need the context of that stack's calls to AWS, and are safe for concurrent use.
 type Stack struct {
-	runlog.StackRef
+	addrs.StackRef
 	Clock     clock.Clock
 	Providers workingstate.Providers
 	// Schemas has the schemas that were read from the registry of the stack's account.

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -26,7 +27,7 @@ type Deployment struct {
 	Order    []request.Stack
 	Cleanups map[string][]string
 	// Turns has the groups of stacks that write one setting, and so must run one after another. It is set together with Order.
-	Turns [][]runlog.StackRef
+	Turns [][]addrs.StackRef
 	// Drift is the report of --on-drift, or nil. It has live values, so it is only for the caller.
 	Drift *tasks.DriftReport
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -54,10 +55,10 @@ func (c *planning) warnOfUnmovedAssets() diag.Diagnostics {
 
 // warnOfCDKGarbageCollection returns one warning for each account and region with stacks that keep the storage of cdk bootstrap.
 func (d *deployment) warnOfCDKGarbageCollection() (diags diag.Diagnostics) {
-	byPlace := map[runlog.StackRef][]runlog.StackRef{}
+	byPlace := map[addrs.StackRef][]addrs.StackRef{}
 	for i, s := range d.req.Stacks {
 		if d.plans[i].file.CDKStorage {
-			place := runlog.StackRef{Account: s.Account, Region: s.Region}
+			place := addrs.StackRef{Account: s.Account, Region: s.Region}
 			byPlace[place] = append(byPlace[place], s.StackRef)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // A control plane judges who has published a stack's assets twice. The deployment does so before any change. The stack's own run does so
@@ -100,7 +100,7 @@ func (planner Planner) assetsInUse(ctx context.Context, s request.Stack) func(na
 }
 
 // assetsMovedIn returns assettrust.Case.MovedFrom for a stack. It reads the sidecar on the first call.
-func (planner Planner) assetsMovedIn(ctx context.Context, s request.Stack) func(name string) (*runlog.StackRef, error) {
+func (planner Planner) assetsMovedIn(ctx context.Context, s request.Stack) func(name string) (*addrs.StackRef, error) {
 	sidecarOnce := lazy.Shared(func() (*state.Sidecar, error) {
 		sidecar, _, err := planner.States.Of(s.State()).LoadSidecar(ctx)
 		if state.IsNotFound(err) {
@@ -108,7 +108,7 @@ func (planner Planner) assetsMovedIn(ctx context.Context, s request.Stack) func(
 		}
 		return sidecar, err
 	})
-	return func(name string) (*runlog.StackRef, error) {
+	return func(name string) (*addrs.StackRef, error) {
 		sidecar, err := sidecarOnce()
 		if err != nil {
 			return nil, err

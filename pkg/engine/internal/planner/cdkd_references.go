@@ -9,14 +9,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // Compute is diff.Compute for state that cdkd may have written. cdkd stores the value of a plain SSM parameter where the template has a
 // dynamic reference to it. That is not a change as long as the parameter still has the stored value.
-func (planner Planner) Compute(ctx context.Context, stack runlog.StackRef, in diff.Input) (diff.Result, diag.Diagnostics) {
+func (planner Planner) Compute(ctx context.Context, stack addrs.StackRef, in diff.Input) (diff.Result, diag.Diagnostics) {
 	result, diags := diff.Compute(in)
 	recorded := in.Record
 	for _, change := range result.Changes {
@@ -43,7 +43,7 @@ func (planner Planner) Compute(ctx context.Context, stack runlog.StackRef, in di
 }
 
 // evaluateOutputs is diff.EvaluateOutputs with the same allowance for cdkd's state as Compute.
-func (planner Planner) evaluateOutputs(ctx context.Context, stack runlog.StackRef, in diff.Input) diff.OutputSet {
+func (planner Planner) evaluateOutputs(ctx context.Context, stack addrs.StackRef, in diff.Input) diff.OutputSet {
 	set := diff.EvaluateOutputs(in)
 	if in.Record == nil {
 		return set
@@ -58,7 +58,7 @@ func (planner Planner) evaluateOutputs(ctx context.Context, stack runlog.StackRe
 }
 
 // restoreReferences returns recorded with the dynamic references of wanted in place of the values that they currently resolve to.
-func (planner Planner) restoreReferences(ctx context.Context, stack runlog.StackRef, recorded, wanted map[string]any) (_ map[string]any, found []state.Resolved) {
+func (planner Planner) restoreReferences(ctx context.Context, stack addrs.StackRef, recorded, wanted map[string]any) (_ map[string]any, found []state.Resolved) {
 	current := func(at jsonvalue.Path, ref intrinsic.DynamicReference) (string, bool) {
 		old, _ := jsonvalue.At(recorded, at)
 		if text, ok := old.(string); !ok || strings.Contains(text, ref.Text) {

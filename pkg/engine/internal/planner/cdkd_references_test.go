@@ -6,8 +6,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -27,12 +27,12 @@ func TestAReferenceThatCdkdHasResolvedIsNoChangeWhileItsValueStays(t *testing.T)
 	planner := Planner{Facts: resolver.Gatherer{Account: plainParameters{}}}
 	for name, changes := range map[string]int{"jobs-1": 0, "{{resolve:ssm:/name}}-1": 0, "work-1": 1, "jobs-2": 1} {
 		rec := &state.Record{Resources: map[string]*state.Resource{"Q": {PhysicalID: "q", ResourceType: "AWS::SQS::Queue", Properties: map[string]any{"QueueName": name}}}}
-		result, _ := planner.Compute(t.Context(), runlog.StackRef{}, diff.Input{Record: rec, Template: wanted})
+		result, _ := planner.Compute(t.Context(), addrs.StackRef{}, diff.Input{Record: rec, Template: wanted})
 		if len(result.Changes) != changes || rec.Resources["Q"].Properties["QueueName"] != name {
 			t.Errorf("recorded as %s: %+v", name, result.Changes)
 		}
 		rec.Outputs = map[string]any{"Name": name, "name": name}
-		set := planner.evaluateOutputs(t.Context(), runlog.StackRef{}, diff.Input{Record: rec, Template: wanted})
+		set := planner.evaluateOutputs(t.Context(), addrs.StackRef{}, diff.Input{Record: rec, Template: wanted})
 		if len(set.Changes) != 2*changes || rec.Outputs["Name"] != name {
 			t.Errorf("outputs recorded as %s: %+v", name, set.Changes)
 		}

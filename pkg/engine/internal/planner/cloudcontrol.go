@@ -9,11 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/livemodel"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -138,7 +138,7 @@ func deletedBy(change diff.Change, ws *workingstate.State) *state.Resource {
 	if displaced := workingstate.Entry(ws.Record, change.LogicalID); displaced != nil && displaced.PhysicalID == change.Leftover {
 		return displaced
 	}
-	_, orphans, _ := workingstate.OrphansOfDestroy(runlog.StackRef{}, ws, true)
+	_, orphans, _ := workingstate.OrphansOfDestroy(addrs.StackRef{}, ws, true)
 	for _, old := range slices.Concat(ws.Cleanup, orphans) {
 		if old.LogicalID == change.LogicalID && old.Resource.PhysicalID == change.Leftover && !old.Remnant {
 			return old.Resource

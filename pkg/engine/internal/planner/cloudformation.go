@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // twin is what CloudFormation has of a stack that a deploy would create. The deploy would create a second copy of every resource.
@@ -162,15 +161,15 @@ func migration(s request.Stack, name string) string {
 }
 
 // withConsumers returns a stack and the selected stacks that depend on it, which a migration has to take over first.
-func withConsumers(req request.Request, stack runlog.StackRef) []runlog.StackRef {
-	readers := map[runlog.StackRef][]runlog.StackRef{}
+func withConsumers(req request.Request, stack addrs.StackRef) []addrs.StackRef {
+	readers := map[addrs.StackRef][]addrs.StackRef{}
 	for _, link := range req.Links {
 		readers[link.Source] = append(readers[link.Source], link.Reader)
 	}
-	others := collections.Set(collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef }))
+	others := collections.Set(collections.Map(req.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef }))
 	delete(others, stack)
 
-	found := []runlog.StackRef{stack}
+	found := []addrs.StackRef{stack}
 	for i := 0; i < len(found); i++ {
 		for _, reader := range readers[found[i]] {
 			if others[reader] {

@@ -8,9 +8,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestTheDeleteOfALeftoverIsCheckedAgainstThatResource(t *testing.T) {
@@ -55,7 +55,7 @@ func TestASlotIsEmptiedOnlyIfItsTargetIsDeleted(t *testing.T) {
 	}}
 	for retain, want := range map[bool]request.SlotChange{false: request.SlotEmptied, true: request.SlotRemoved} {
 		changes := []diff.Change{{LogicalID: "Bucket", Action: diff.ActionDelete, Retain: retain}, {LogicalID: "Policy", Action: diff.ActionDelete}}
-		got := newStackSlots(runlog.StackRef{Region: "eu-west-1", Name: "App"}, record, nil, changes).holdings
+		got := newStackSlots(addrs.StackRef{Region: "eu-west-1", Name: "App"}, record, nil, changes).holdings
 		if len(got) != 1 || got[0].Change != want {
 			t.Errorf("with retain = %t: got %+v, want one slot with the change %q", retain, got, want)
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -120,7 +119,7 @@ func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan
 		return []plan.StackView{{Changes: file.Display.Changes}}, nil
 	}
 	for i, v := range views.Views {
-		id := runstore.StackID(runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})
+		id := runstore.StackID(addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})
 		views.Views[i].StateETag = views.Bindings[id].StateETag
 		views.Views[i].SecurityGroups = views.SecurityGroups[id]
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/budget"
 )
 
@@ -26,7 +26,7 @@ type stackExports struct {
 	imported      []crossstack.Import
 	// outputs are the stack's outputs before the run, and otherAccounts is the crossstack.Forecast.Readers of its last deploy.
 	outputs       map[string]any
-	otherAccounts []runlog.StackRef
+	otherAccounts []addrs.StackRef
 	// recreated has the physical.Names that may outlast each resource that the run creates, by logical ID.
 	recreated map[string][]string
 	// dropsImports is true if the template may no longer use an imported value that the sidecar knows.

@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // noticeLeft warns of the deployed stacks that were synthesized together with a planned one, under the same context, and that the app no
@@ -18,19 +17,19 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 		return nil // The caller has not said how the app was synthesized.
 	}
 	names := stackgroup.Names(req.App)
-	missing := make([][]runlog.StackRef, len(plans))
-	pruned := map[runlog.StackRef]bool{}
+	missing := make([][]addrs.StackRef, len(plans))
+	pruned := map[addrs.StackRef]bool{}
 	for i, p := range plans {
 		pruned[req.Stacks[i].StackRef] = req.Stacks[i].Part.Pruned
 		if p.app != nil && p.app.Context == req.Options.Context {
-			missing[i] = slices.DeleteFunc(slices.Concat(p.app.Left, p.app.Siblings), func(s runlog.StackRef) bool { return names[s.Name] })
+			missing[i] = slices.DeleteFunc(slices.Concat(p.app.Left, p.app.Siblings), func(s addrs.StackRef) bool { return names[s.Name] })
 		}
 	}
 	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(missing...)), stackgroup.Compare))
 	// A note must not fail a deploy. After an error the stacks are remembered, and the next plan looks again.
 	found, err := stackgroup.Inspect(ctx, planner.States, all)
 	var notes diag.Diagnostics
-	forget := map[runlog.StackRef]bool{}
+	forget := map[addrs.StackRef]bool{}
 	for i, ref := range all {
 		switch {
 		case !found[i].Exists || found[i].App.TakenFrom(names):
@@ -40,7 +39,7 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 		}
 	}
 	for i, p := range plans {
-		left := slices.DeleteFunc(missing[i], func(s runlog.StackRef) bool { return forget[s] })
+		left := slices.DeleteFunc(missing[i], func(s addrs.StackRef) bool { return forget[s] })
 		siblings := stackgroup.Siblings(req.App, req.Stacks[i].StackRef)
 		if !req.Stacks[i].Part.Pruned && (p.app != nil || len(siblings) > 0) {
 			p.App = &stackgroup.App{Context: req.Options.Context, Siblings: siblings, Left: left}
@@ -49,7 +48,7 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 	return notes
 }
 
-func leftNote(ref runlog.StackRef, group string, req request.Request, data stackgroup.Data) diag.Diagnostic {
+func leftNote(ref addrs.StackRef, group string, req request.Request, data stackgroup.Data) diag.Diagnostic {
 	// Without --from-state, the address could select a stack of the app whose construct ID is the name of the one that has left.
 	command := "run `slipway destroy " + addrs.InCommand(ref) + " --from-state`."
 	wholeApp := len(req.Stacks)+len(req.Skipped) >= len(req.App) // --prune needs it, and the advice must not add a Stage.

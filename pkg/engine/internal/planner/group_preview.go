@@ -15,11 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -113,7 +113,7 @@ func (planner Planner) dropTakenOver(ctx context.Context, s request.Stack, lefto
 	var mu sync.Mutex
 	var reads errgroup.Group
 	reads.SetLimit(concurrentReads)
-	for _, at := range slices.DeleteFunc(stacks, func(at runlog.StateAddress) bool { return at.StackRef == s.StackRef }) {
+	for _, at := range slices.DeleteFunc(stacks, func(at addrs.StateAddress) bool { return at.StackRef == s.StackRef }) {
 		reads.Go(func() error {
 			rec, err := planner.States.Of(at).Look(ctx)
 			if state.IsNotFound(err) || onlyLogs && state.IsDamaged(err) {

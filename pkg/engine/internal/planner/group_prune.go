@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -66,10 +67,10 @@ func (d *deployment) checkPruned(ctx context.Context) (diags diag.Diagnostics, _
 			return nil, err
 		}
 	}
-	readers := map[runlog.StackRef]string{}
+	readers := map[addrs.StackRef]string{}
 	for _, p := range withNested(plans[:first]) {
 		for _, read := range p.file.Facts.OutputsFrom {
-			readers[runlog.StackRef{Account: p.View.Account, Region: read.SourceRegion, Name: read.SourceStack}] = p.View.Stack
+			readers[addrs.StackRef{Account: p.View.Account, Region: read.SourceRegion, Name: read.SourceStack}] = p.View.Stack
 		}
 	}
 	names := stackgroup.Names(req.App)

@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file sets diff.Change.Predecessor. When a stack is renamed, its stores start empty, and no value has to switch for the app to lose
@@ -37,7 +37,7 @@ func (d *deployment) markSuccessors(ctx context.Context) {
 	}
 	names := stackgroup.Names(d.req.App)
 	planned := d.plansByStack()
-	left := slices.DeleteFunc(d.formerStacks(ctx, slices.Compact(creators)), func(s runlog.StackRef) bool {
+	left := slices.DeleteFunc(d.formerStacks(ctx, slices.Compact(creators)), func(s addrs.StackRef) bool {
 		return names[s.Name] || planned[s] != nil // The plan of a pruned stack shows what it loses.
 	})
 	found, _ := stackgroup.Inspect(ctx, d.States, left)
@@ -62,7 +62,7 @@ func (d *deployment) markSuccessors(ctx context.Context) {
 
 // formerStacks returns the stacks that the app is known to have had under the same context. The planned stacks and the group remember them.
 // A new stack remembers nothing, so the stacks of its account that are not selected are read too.
-func (d *deployment) formerStacks(ctx context.Context, creators []*Stack) (stacks []runlog.StackRef) {
+func (d *deployment) formerStacks(ctx context.Context, creators []*Stack) (stacks []addrs.StackRef) {
 	o := d.req.Options
 	planned := d.plansByStack()
 	remember := func(app *stackgroup.App) {
@@ -73,7 +73,7 @@ func (d *deployment) formerStacks(ctx context.Context, creators []*Stack) (stack
 	for _, p := range d.plans {
 		remember(p.app)
 	}
-	var unselected []runlog.StackRef
+	var unselected []addrs.StackRef
 	for _, p := range creators {
 		for _, s := range stackgroup.Siblings(d.req.App, p.ref()) {
 			if p.isNew && planned[s] == nil && s.Account == p.View.Account && !slices.Contains(unselected, s) {

@@ -19,7 +19,7 @@ import (
 
 // omission has the stacks that have to stay with CloudFormation.
 type omission struct {
-	stacks []runlog.StackRef
+	stacks []addrs.StackRef
 	// impossible is true if the deploy can't do without them.
 	impossible bool
 }
@@ -54,7 +54,7 @@ func (d *deployment) leaveOutStaying(ctx context.Context) (bool, error) {
 }
 
 // findStaying asks CloudFormation about the linked stacks only if the plans suggest that it has one.
-func (d *deployment) findStaying(ctx context.Context) (staying []runlog.StackRef, err error) {
+func (d *deployment) findStaying(ctx context.Context) (staying []addrs.StackRef, err error) {
 	switch {
 	case d.req.PlanRun != "":
 		var shown runstore.PlanViews
@@ -78,7 +78,7 @@ func (d *deployment) checkOmitted() diag.Diagnostics {
 	if d.leaving == nil {
 		return nil
 	}
-	names := strings.Join(collections.Map(d.leaving.stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
+	names := strings.Join(collections.Map(d.leaving.stacks, func(s addrs.StackRef) string { return s.Name }), ", ")
 	found := diag.Diagnostic{
 		Severity: diag.Warning, Summary: "these stacks are left out, because CloudFormation manages them: " + names,
 		Detail: "a second copy would be connected to the stacks that are in use, so their outputs are read from CloudFormation",
@@ -93,7 +93,7 @@ func (d *deployment) checkOmitted() diag.Diagnostics {
 }
 
 // without returns a request without some of its stacks, and without the assets that only they use.
-func without(req request.Request, stacks []runlog.StackRef) request.Request {
+func without(req request.Request, stacks []addrs.StackRef) request.Request {
 	gone := map[string]bool{}
 	req.Stacks = slices.DeleteFunc(slices.Clone(req.Stacks), func(s request.Stack) bool {
 		gone[s.ID()] = slices.Contains(stacks, s.StackRef)
@@ -117,9 +117,9 @@ func (m managers) onlyCloudFormation() bool  { return m.cloudFormation && !m.sli
 func (m managers) notInCloudFormation() bool { return m.checked && !m.cloudFormation }
 
 // staying returns the stacks of a request that must not be duplicated.
-func (planner Planner) staying(ctx context.Context, req request.Request) (staying []runlog.StackRef, err error) {
-	of := map[runlog.StackRef]managers{}
-	duplicates := map[runlog.StackRef]bool{}
+func (planner Planner) staying(ctx context.Context, req request.Request) (staying []addrs.StackRef, err error) {
+	of := map[addrs.StackRef]managers{}
+	duplicates := map[addrs.StackRef]bool{}
 	for _, s := range req.Stacks {
 		if of[s.StackRef], err = planner.managersOf(ctx, req, s.StackRef); err != nil {
 			return nil, err
@@ -132,7 +132,7 @@ func (planner Planner) staying(ctx context.Context, req request.Request) (stayin
 		return nil, nil
 	}
 	for _, l := range req.Links {
-		for _, s := range []runlog.StackRef{l.Reader, l.Source} {
+		for _, s := range []addrs.StackRef{l.Reader, l.Source} {
 			if _, known := of[s]; !known && err == nil {
 				of[s], err = planner.managersOf(ctx, req, s)
 			}
@@ -149,8 +149,8 @@ func (planner Planner) staying(ctx context.Context, req request.Request) (stayin
 
 // mustStay finds the stacks of CloudFormation that a stack outside it reads, and the duplicates that would read an original. The same then
 // holds for the stacks that are linked to those.
-func mustStay(links []assembly.Link, of map[runlog.StackRef]managers, duplicates map[runlog.StackRef]bool) map[runlog.StackRef]bool {
-	stays := map[runlog.StackRef]bool{}
+func mustStay(links []assembly.Link, of map[addrs.StackRef]managers, duplicates map[addrs.StackRef]bool) map[addrs.StackRef]bool {
+	stays := map[addrs.StackRef]bool{}
 	for found := -1; found < len(stays); {
 		found = len(stays)
 		for _, l := range links {
@@ -169,7 +169,7 @@ func mustStay(links []assembly.Link, of map[runlog.StackRef]managers, duplicates
 }
 
 // managersOf looks for a stack of the app with the role of a selected stack of its account.
-func (planner Planner) managersOf(ctx context.Context, req request.Request, stack runlog.StackRef) (m managers, err error) {
+func (planner Planner) managersOf(ctx context.Context, req request.Request, stack addrs.StackRef) (m managers, err error) {
 	i := slices.IndexFunc(req.Stacks, func(s request.Stack) bool { return s.Account == stack.Account })
 	if i < 0 {
 		return m, nil

@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Web and Api read Data, which reads Net.
 func TestWhichStacksStayWithCloudFormation(t *testing.T) {
 	const all = "Net Data Api Web"
-	ref := func(name string) runlog.StackRef { return runlog.StackRef{Name: name} }
+	ref := func(name string) addrs.StackRef { return addrs.StackRef{Name: name} }
 	links := []assembly.Link{{Reader: ref("Data"), Source: ref("Net")}, {Reader: ref("Api"), Source: ref("Data")}, {Reader: ref("Web"), Source: ref("Data")}}
 	for name, c := range map[string]struct{ cloudFormation, slipway, selected, want string }{
 		"a complete second app":      {all, "", all, ""},
@@ -22,8 +22,8 @@ func TestWhichStacksStayWithCloudFormation(t *testing.T) {
 		"a copy of only the reader":  {all, "", "Web", "Web"},
 		"a migrated source":          {"Api Web", "Net Data", all, "Api Web"},
 	} {
-		of := map[runlog.StackRef]managers{}
-		duplicates := map[runlog.StackRef]bool{}
+		of := map[addrs.StackRef]managers{}
+		duplicates := map[addrs.StackRef]bool{}
 		for s := range strings.FieldsSeq(all) {
 			of[ref(s)] = managers{slipway: strings.Contains(c.slipway, s), cloudFormation: strings.Contains(c.cloudFormation, s), checked: true}
 			duplicates[ref(s)] = of[ref(s)].onlyCloudFormation() && strings.Contains(c.selected, s)

@@ -10,15 +10,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file advises an import where that keeps a resource which no move can bring to its new address.
 
 // adviceForNewType is for a resource that gets another type, as when the CDK's Table becomes a TableV2.
-func adviceForNewType(stack runlog.StackRef, oldID, newID, physicalID string) string {
+func adviceForNewType(stack addrs.StackRef, oldID, newID, physicalID string) string {
 	return "To keep the resource and its data under the new type, run " + tasks.RemoveCommand(stack, oldID) + " and " +
 		tasks.ImportCommand(stack, tasks.Finding{LogicalID: newID, PhysicalID: physicalID}) + "."
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Import is an existing resource that a deploy imports instead of creating one.
@@ -150,7 +150,7 @@ const codeExtraItems = "import_extra_items"
 
 // WarnOfExtraItems reports the list items that the import of a resource has found in AWS, and that its template lacks. It shows no values,
 // because somebody may have typed a secret into one.
-func WarnOfExtraItems(stack runlog.StackRef, id string, imported *state.Resource) (diags diag.Diagnostics) {
+func WarnOfExtraItems(stack addrs.StackRef, id string, imported *state.Resource) (diags diag.Diagnostics) {
 	for _, path := range drift.ExtraPaths(imported) {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, Code: codeExtraItems, LogicalID: id, Path: "Properties." + path,

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -42,7 +43,7 @@ type driftCheck []*checkedStack
 
 // checkedStack is a deployed stack. stack is the outermost stack of its family, and plan is nil if its parent can't be compared.
 type checkedStack struct {
-	ref   runlog.StackRef
+	ref   addrs.StackRef
 	stack request.Stack
 	plan  *Stack
 	// seen has the resources in the order of their logical IDs, without the drift that the app has taken over.
@@ -79,7 +80,7 @@ func (d *deployment) checkDrift(ctx context.Context) (bool, error) {
 }
 
 func (d *deployment) observeStacks(ctx context.Context) error {
-	plans := map[runlog.StackRef]*Stack{}
+	plans := map[addrs.StackRef]*Stack{}
 	for _, p := range withNested(d.plans) {
 		plans[p.ref()] = p
 	}
@@ -94,8 +95,8 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 			continue
 		}
 		readers.Go(func() error {
-			inherited := map[runlog.StackRef][]string{}
-			for queue := []runlog.StackRef{s.StackRef}; len(queue) > 0; queue = queue[1:] {
+			inherited := map[addrs.StackRef][]string{}
+			for queue := []addrs.StackRef{s.StackRef}; len(queue) > 0; queue = queue[1:] {
 				c := &checkedStack{ref: queue[0], stack: s, plan: plans[queue[0]]}
 				ws, err := workingstate.Load(ctx, d.States.Of(c.address()))
 				if err != nil {
@@ -126,8 +127,8 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 	return err
 }
 
-func (c *checkedStack) address() runlog.StateAddress {
-	return runlog.StateAddress{StackRef: c.ref, AccountPrefix: c.stack.AccountPrefix}
+func (c *checkedStack) address() addrs.StateAddress {
+	return addrs.StateAddress{StackRef: c.ref, AccountPrefix: c.stack.AccountPrefix}
 }
 
 func (d *deployment) observeStack(ctx context.Context, c *checkedStack, rec *state.Record, attachments *observer.Attachments) {

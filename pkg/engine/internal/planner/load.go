@@ -6,8 +6,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // ownState is the state from which a stack is planned.
@@ -35,7 +35,7 @@ func (c *planning) loadOwn(ctx context.Context) (ownState, error) {
 	return own, c.confirmAddress(ctx, own)
 }
 
-func (c *planning) loadAt(ctx context.Context, at runlog.StateAddress) (ownState, error) {
+func (c *planning) loadAt(ctx context.Context, at addrs.StateAddress) (ownState, error) {
 	ws, warnings, err := c.loadState(ctx, at, c.at.displayed)
 	return ownState{working: ws, warnings: warnings}, err
 }
@@ -74,7 +74,7 @@ func (c *planning) confirmAddress(ctx context.Context, own ownState) error {
 
 // loadState loads the working state that a plan starts from. If lenient is true, it repairs damaged state in memory and returns a warning.
 // Such a plan is only displayed.
-func (planner Planner) loadState(ctx context.Context, at runlog.StateAddress, lenient bool) (*workingstate.State, diag.Diagnostics, error) {
+func (planner Planner) loadState(ctx context.Context, at addrs.StateAddress, lenient bool) (*workingstate.State, diag.Diagnostics, error) {
 	files := planner.States.Of(at)
 	ws, err := workingstate.Load(ctx, files)
 	var newer *state.VersionError

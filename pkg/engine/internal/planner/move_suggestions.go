@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxSuggestions limits the warnings of suggestMoves. A user who moves a whole stack does not need one for each construct.
@@ -93,7 +92,7 @@ func pairingCandidates(plans []*Stack, stages appmoves.Stages) (removed, added [
 		for i, c := range list {
 			stackPath, _, _ := c.SplitPath()
 			list[i].Address = c.PathAddress()
-			list[i].Stage, list[i].AnyStage = stages.Of(runlog.StackRef{Account: c.Account, Region: c.Region, Name: c.Stack}, stackPath)
+			list[i].Stage, list[i].AnyStage = stages.Of(addrs.StackRef{Account: c.Account, Region: c.Region, Name: c.Stack}, stackPath)
 		}
 	}
 	return removed, added, quiet
@@ -131,7 +130,7 @@ func (s suggestion) deservesWarning() bool {
 
 // stacksToSelect returns the stacks that a refactor has to select, so that the names in its --move are not ambiguous. It returns none
 // unless the app has stacks of those names in another account or region.
-func (s suggestion) stacksToSelect(app []runlog.StackRef) (here []runlog.StackRef) {
+func (s suggestion) stacksToSelect(app []addrs.StackRef) (here []addrs.StackRef) {
 	ambiguous := false
 	for _, stack := range app {
 		switch {
@@ -149,7 +148,7 @@ func (s suggestion) stacksToSelect(app []runlog.StackRef) (here []runlog.StackRe
 }
 
 // warning returns the warning for a construct. The suggestion is that of its most important resource.
-func (s suggestion) warning(c moves.Construct, app []runlog.StackRef) diag.Diagnostic {
+func (s suggestion) warning(c moves.Construct, app []addrs.StackRef) diag.Diagnostic {
 	from := s.from.LogicalID
 	to := s.to.LogicalID
 	if from == to { // A message shows this logical ID as the target's path, so the source needs other words.

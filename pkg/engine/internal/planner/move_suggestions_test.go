@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 var suggestedKinds = map[string]state.Resource{
@@ -38,7 +38,7 @@ func suggestionsFor(changes string, back ...moveBack) (lines []string) {
 			plans[stack] = &Stack{View: plan.StackView{Stack: stack}, current: &state.Record{Resources: map[string]*state.Resource{}}}
 			d.plans = append(d.plans, plans[stack])
 			stage := map[string]string{"Dev": "A", "Prod": "B"}[stack]
-			d.req.Moves.App = append(d.req.Moves.App, moves.Stack{StackRef: runlog.StackRef{Name: stack}, Stage: stage})
+			d.req.Moves.App = append(d.req.Moves.App, moves.Stack{StackRef: addrs.StackRef{Name: stack}, Stage: stage})
 		}
 		p := plans[stack]
 		entry := suggestedKinds[kind]

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file tells the user of an older commit how to move everything back.
@@ -25,18 +24,18 @@ const maxNamedMoves = 5
 type wayBack struct {
 	flags, lines []string
 	// stacks are those that give or get a resource.
-	stacks map[runlog.StackRef]bool
+	stacks map[addrs.StackRef]bool
 	// unwritable is true if the file can't hold one of the moves.
 	unwritable bool
 }
 
 // describe returns one refusal for the stateful resources, and one warning for the others. One command moves all of them back.
 func (s *olderSearch) describe(ctx context.Context, back []moveBack) (diags diag.Diagnostics, _ error) {
-	byPlace := map[runlog.StackRef][]moveBack{}
+	byPlace := map[addrs.StackRef][]moveBack{}
 	taken := map[placedResource]bool{}
 	moved := map[bool][]string{}
 	for _, m := range back {
-		place := runlog.StackRef{Account: m.Account, Region: m.Region}
+		place := addrs.StackRef{Account: m.Account, Region: m.Region}
 		if taken[placed(place, m.From)] || !m.isReported() {
 			continue
 		}
@@ -44,7 +43,7 @@ func (s *olderSearch) describe(ctx context.Context, back []moveBack) (diags diag
 		byPlace[place] = append(byPlace[place], m)
 		moved[m.stateful] = append(moved[m.stateful], m.To.String()+" has moved to "+m.From.String())
 	}
-	way := wayBack{stacks: map[runlog.StackRef]bool{}}
+	way := wayBack{stacks: map[addrs.StackRef]bool{}}
 	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
 		if err := s.addToWay(ctx, &way, place, byPlace[place]); err != nil {
 			return nil, err
@@ -81,9 +80,9 @@ func follows(m Move) bool {
 }
 
 // addToWay adds the moves of one account and region, as few constructs as possible.
-func (s *olderSearch) addToWay(ctx context.Context, way *wayBack, place runlog.StackRef, back []moveBack) error {
+func (s *olderSearch) addToWay(ctx context.Context, way *wayBack, place addrs.StackRef, back []moveBack) error {
 	var pairs []moves.Pair
-	stacks := map[runlog.StackRef]bool{}
+	stacks := map[addrs.StackRef]bool{}
 	for _, m := range back {
 		pairs = append(pairs, moves.Pair{From: m.From, To: m.To})
 		stacks[outermostOf(place, m.From)] = true
@@ -103,7 +102,7 @@ func (s *olderSearch) addToWay(ctx context.Context, way *wayBack, place runlog.S
 		way.lines = append(way.lines, collections.Map(entries, moves.Entry.Line)...)
 	}
 	ambiguous := slices.ContainsFunc(s.appStacks(), func(other moves.Stack) bool {
-		return !stacks[other.StackRef] && stacks[runlog.StackRef{Account: place.Account, Region: place.Region, Name: other.Name}]
+		return !stacks[other.StackRef] && stacks[addrs.StackRef{Account: place.Account, Region: place.Region, Name: other.Name}]
 	})
 	if !ambiguous {
 		way.flags = append(way.flags, collections.Map(spans, moves.Span.Flag)...)
@@ -116,8 +115,8 @@ func (s *olderSearch) addToWay(ctx context.Context, way *wayBack, place runlog.S
 }
 
 // inventory returns what the state and the app have in some stacks. The app is taken to keep each resource that it is not known to lack.
-func (s *olderSearch) inventory(ctx context.Context, place runlog.StackRef, stacks []runlog.StackRef) (inventory moves.Inventory, _ error) {
-	states := map[runlog.StackRef]indexedState{}
+func (s *olderSearch) inventory(ctx context.Context, place addrs.StackRef, stacks []addrs.StackRef) (inventory moves.Inventory, _ error) {
+	states := map[addrs.StackRef]indexedState{}
 	for _, stack := range stacks {
 		stored, err := s.stored.state(ctx, stack)
 		if err != nil {
@@ -147,7 +146,7 @@ func (s *olderSearch) command(way wayBack) string {
 	if len(selected) >= len(s.inApp) {
 		return strings.Join(words, " ")
 	}
-	var stacks []runlog.StackRef
+	var stacks []addrs.StackRef
 	for _, stack := range s.appStacks() {
 		if way.stacks[stack.StackRef] {
 			stacks = append(stacks, stack.StackRef)

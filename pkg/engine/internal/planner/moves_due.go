@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // A deployment with due moves is planned from the state that a refactor would leave. The planner only shows the moves.
@@ -27,7 +27,7 @@ type MovePlan struct {
 }
 
 // sourcesOf returns the present addresses of the resources that move into a stack or within it, by their new logical IDs.
-func (p MovePlan) sourcesOf(stack runlog.StackRef) map[string]moves.Resource {
+func (p MovePlan) sourcesOf(stack addrs.StackRef) map[string]moves.Resource {
 	sources := map[string]moves.Resource{}
 	for _, m := range p.Moves {
 		if m.Target() == stack {
@@ -44,15 +44,15 @@ type Move struct {
 	PhysicalID      string
 }
 
-func (m Move) stack(r moves.Resource) runlog.StackRef {
-	return runlog.StackRef{Account: m.Account, Region: m.Region, Name: r.Stack}
+func (m Move) stack(r moves.Resource) addrs.StackRef {
+	return addrs.StackRef{Account: m.Account, Region: m.Region, Name: r.Stack}
 }
 
 // Source returns the stack that the resource leaves, which may be a nested one.
-func (m Move) Source() runlog.StackRef { return m.stack(m.From) }
+func (m Move) Source() addrs.StackRef { return m.stack(m.From) }
 
 // Target returns the stack that gets the resource.
-func (m Move) Target() runlog.StackRef { return m.stack(m.To) }
+func (m Move) Target() addrs.StackRef { return m.stack(m.To) }
 
 func unchanged(r moves.Resource) diff.Change {
 	return diff.Change{LogicalID: r.LogicalID, Type: r.Type, Action: diff.ActionNone, Origin: construct.NewOrigin(r.Path, "")}
@@ -78,10 +78,10 @@ func (d *deployment) showMoves() {
 		return
 	}
 	type place struct {
-		stack runlog.StackRef
+		stack addrs.StackRef
 		id    string
 	}
-	plans := map[runlog.StackRef]*Stack{}
+	plans := map[addrs.StackRef]*Stack{}
 	changeAt := map[place]int{}
 	for _, p := range withNested(d.plans) {
 		plans[p.ref()] = p
@@ -187,7 +187,7 @@ func (planner Planner) CheckMovesShown(ctx context.Context, req request.Request,
 	for _, v := range now.Views {
 		for _, c := range v.Changes {
 			if c.MovedFrom != "" && !known[[5]string{v.Account, v.Region, v.Stack, c.LogicalID, c.MovedFrom}] {
-				s := request.Stack{StackRef: runlog.StackRef{Name: v.Stack}}
+				s := request.Stack{StackRef: addrs.StackRef{Name: v.Stack}}
 				return notShown(req, s, c.LogicalID, "the run would move "+c.MovedFrom+", and the plan that was shown does not", ""), nil
 			}
 		}

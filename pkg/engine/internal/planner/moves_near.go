@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -31,7 +32,7 @@ func (d *deployment) appStacks() []moves.Stack {
 		return d.req.Moves.App
 	}
 	var app []moves.Stack
-	listed := map[runlog.StackRef]bool{}
+	listed := map[addrs.StackRef]bool{}
 	for _, s := range d.req.Stacks[:deployedCount(d.req.Stacks)] {
 		app = append(app, moves.Stack{StackRef: s.StackRef, Path: s.DisplayName})
 		listed[s.StackRef] = true
@@ -64,7 +65,7 @@ func (d *deployment) statefulChanges() (dropped, created []moves.Changed) {
 
 // changed gives their places in the app to the dropped and created resources that choose returns for each plan.
 func (d *deployment) changed(choose func(*Stack) (gone, added []moves.Resource)) (dropped, created []moves.Changed) {
-	app := map[runlog.StackRef]moves.Stack{}
+	app := map[addrs.StackRef]moves.Stack{}
 	for _, s := range d.appStacks() {
 		app[s.StackRef] = s
 	}
@@ -96,7 +97,7 @@ func (p *Stack) resourceOf(c diff.Change) moves.Resource {
 
 // missGroup identifies the resources that one entry misses in one stack for the same reason. They share a diagnostic.
 type missGroup struct {
-	stack      runlog.StackRef
+	stack      addrs.StackRef
 	entry, fix moves.Entry
 	cause      moves.Cause
 	resource   string
@@ -202,8 +203,8 @@ func (d *deployment) adviseImport(m moves.NearMiss) string {
 			id = r.PhysicalID
 		}
 	}
-	from := runlog.StackRef{Account: m.Dropped.In.Account, Region: m.Dropped.In.Region, Name: m.Dropped.Stack}
-	to := runlog.StackRef{Account: m.Created.In.Account, Region: m.Created.In.Region, Name: m.Created.Stack}
+	from := addrs.StackRef{Account: m.Dropped.In.Account, Region: m.Dropped.In.Region, Name: m.Dropped.Stack}
+	to := addrs.StackRef{Account: m.Created.In.Account, Region: m.Created.In.Region, Name: m.Created.Stack}
 	return "If both types can manage the resource, as those of Table and TableV2 can, release it with " + tasks.RemoveCommand(from, m.Dropped.LogicalID) +
 		". Then run " + tasks.ImportCommand(to, tasks.Finding{LogicalID: m.Created.LogicalID, PhysicalID: id}) + "."
 }
@@ -224,7 +225,7 @@ func (d *deployment) findPredecessors(ctx context.Context) error {
 	planned := d.plansByStack()
 	near := moves.NewNear(d.req.Moves.Entries, d.appStacks())
 	stored := newStoredMoves(d.States)
-	seen := map[runlog.StackRef]bool{}
+	seen := map[addrs.StackRef]bool{}
 	_, created := d.statefulChanges()
 	for _, c := range created {
 		p := planned[c.In.StackRef]

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -43,29 +44,29 @@ type olderSearch struct {
 	stored     *storedMoves
 	resolution func() *moves.Resolution
 	// inApp has the stacks of the app, and planned the plans of the request's stacks.
-	inApp   map[runlog.StackRef]bool
-	planned map[runlog.StackRef]*Stack
+	inApp   map[addrs.StackRef]bool
+	planned map[addrs.StackRef]*Stack
 	// listed has the resources that the request lists for the app's stacks. complete has the stacks of which it lists all, and not only the
 	// stateful ones.
-	listed   map[runlog.StackRef][]moves.Resource
-	complete map[runlog.StackRef]bool
+	listed   map[addrs.StackRef][]moves.Resource
+	complete map[addrs.StackRef]bool
 	// These have resources by their account, region and address. compared has the stacks, also nested ones, whose plans show all changes.
 	isListed map[placedResource]bool
 	removals map[placedResource]diff.Change
-	compared map[runlog.StackRef]bool
+	compared map[addrs.StackRef]bool
 }
 
 type placedResource struct{ account, region, address string }
 
-func placed(at runlog.StackRef, r moves.Resource) placedResource {
+func placed(at addrs.StackRef, r moves.Resource) placedResource {
 	return placedResource{at.Account, at.Region, r.String()}
 }
 
 func (d *deployment) newOlderSearch() *olderSearch {
 	s := &olderSearch{
 		deployment: d, stored: newStoredMoves(d.States), resolution: sync.OnceValue(d.req.Moves.Resolve), planned: d.plansByStack(),
-		inApp: map[runlog.StackRef]bool{}, listed: map[runlog.StackRef][]moves.Resource{}, complete: map[runlog.StackRef]bool{},
-		isListed: map[placedResource]bool{}, removals: map[placedResource]diff.Change{}, compared: map[runlog.StackRef]bool{},
+		inApp: map[addrs.StackRef]bool{}, listed: map[addrs.StackRef][]moves.Resource{}, complete: map[addrs.StackRef]bool{},
+		isListed: map[placedResource]bool{}, removals: map[placedResource]diff.Change{}, compared: map[addrs.StackRef]bool{},
 	}
 	for _, stack := range d.appStacks() {
 		s.inApp[stack.StackRef] = true
@@ -159,7 +160,7 @@ func (d *deployment) findOlderCommit(ctx context.Context) error {
 }
 
 // mayCreate returns the resources of an outermost stack that its plan does not show to exist. A stack has no plan after an error.
-func (s *olderSearch) mayCreate(stack runlog.StackRef) (wanted []moves.Resource) {
+func (s *olderSearch) mayCreate(stack addrs.StackRef) (wanted []moves.Resource) {
 	if root := s.planned[stack]; root != nil {
 		for _, p := range withNested([]*Stack{root}) {
 			for _, c := range p.View.Changes {
@@ -177,14 +178,14 @@ func (s *olderSearch) mayCreate(stack runlog.StackRef) (wanted []moves.Resource)
 	return wanted
 }
 
-func (s *olderSearch) isCompared(place runlog.StackRef, r moves.Resource) bool {
+func (s *olderSearch) isCompared(place addrs.StackRef, r moves.Resource) bool {
 	place.Name = r.Stack
 	return s.compared[place]
 }
 
 // lacks reports whether the app may lack a resource that the state has. It is not known for a stateless one in a stack without a plan,
 // unless the request lists that stack's resources.
-func (s *olderSearch) lacks(place runlog.StackRef, r moves.Resource) (lacks, known bool) {
+func (s *olderSearch) lacks(place addrs.StackRef, r moves.Resource) (lacks, known bool) {
 	if s.isCompared(place, r) {
 		_, removed := s.removals[placed(place, r)]
 		return removed, true
@@ -194,7 +195,7 @@ func (s *olderSearch) lacks(place runlog.StackRef, r moves.Resource) (lacks, kno
 }
 
 // movesBack returns the moves after which the state would have a stack's resources where the app expects them.
-func (s *olderSearch) movesBack(ctx context.Context, stack runlog.StackRef) (back []moveBack, _ error) {
+func (s *olderSearch) movesBack(ctx context.Context, stack addrs.StackRef) (back []moveBack, _ error) {
 	if p := s.planned[stack]; p != nil && p.isNew && len(s.listed[stack]) == 0 {
 		return nil, nil // No data is at risk, and the first deploy of a stack should not wait for one more read.
 	}
@@ -231,7 +232,7 @@ func (s *olderSearch) movesBack(ctx context.Context, stack runlog.StackRef) (bac
 }
 
 // departures returns the recorded moves from a resource's address, and before them those from the addresses that the app's entries give it.
-func (s *olderSearch) departures(ctx context.Context, stack runlog.StackRef, r moves.Resource) (left []moves.Applied, _ error) {
+func (s *olderSearch) departures(ctx context.Context, stack addrs.StackRef, r moves.Resource) (left []moves.Applied, _ error) {
 	own, err := s.stored.history(ctx, stack)
 	if err != nil {
 		return nil, err
@@ -253,7 +254,7 @@ func (s *olderSearch) departures(ctx context.Context, stack runlog.StackRef, r m
 
 // follow returns the addresses at which the state has the resources of some moves, for the latest move first. A deploy may have replaced a
 // resource since, so the physical ID only tells which way it has gone, if it can.
-func (s *olderSearch) follow(ctx context.Context, place runlog.StackRef, applied []moves.Applied, seen map[moves.Applied]bool) (present []moves.Resource, _ error) {
+func (s *olderSearch) follow(ctx context.Context, place addrs.StackRef, applied []moves.Applied, seen map[moves.Applied]bool) (present []moves.Resource, _ error) {
 	for _, a := range slices.Backward(applied) {
 		if seen[a] {
 			continue

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -67,7 +67,7 @@ func (r recreations) misses(near *moves.Near, d *deployment) (found [][]moves.Ne
 }
 
 // couldKeep is false if the deploy would replace a resource even after its move, because a known create-only property differs.
-func (r recreations) couldKeep(place runlog.StackRef, from, to moves.Resource) bool {
+func (r recreations) couldKeep(place addrs.StackRef, from, to moves.Resource) bool {
 	deleted := r.deletes[placed(place, from)]
 	created := r.creates[placed(place, to)]
 	if from.Type != to.Type {
@@ -90,7 +90,7 @@ func (r recreations) couldKeep(place runlog.StackRef, from, to moves.Resource) b
 }
 
 // mark records that a recorded move pairs a deployed resource with a new one.
-func (r recreations) mark(place runlog.StackRef, from, to moves.Resource) {
+func (r recreations) mark(place addrs.StackRef, from, to moves.Resource) {
 	if deleted := r.deletes[placed(place, from)]; deleted.Change != nil {
 		deleted.PairedWith = to.String()
 	} else if created := r.creates[placed(place, to)]; created.Change != nil {

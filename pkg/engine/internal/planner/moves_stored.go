@@ -8,18 +8,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // storedMoves reads and indexes the history and the state of each outermost stack once. It is safe for concurrent use.
 type storedMoves struct {
 	bucket    stackstate.Bucket
 	mu        sync.Mutex
-	histories map[runlog.StackRef]func() (indexedHistory, error)
-	states    map[runlog.StackRef]func() (indexedState, error)
+	histories map[addrs.StackRef]func() (indexedHistory, error)
+	states    map[addrs.StackRef]func() (indexedState, error)
 }
 
 type indexedHistory struct {
@@ -35,11 +35,11 @@ type indexedState struct {
 
 func newStoredMoves(bucket stackstate.Bucket) *storedMoves {
 	return &storedMoves{
-		bucket: bucket, histories: map[runlog.StackRef]func() (indexedHistory, error){}, states: map[runlog.StackRef]func() (indexedState, error){},
+		bucket: bucket, histories: map[addrs.StackRef]func() (indexedHistory, error){}, states: map[addrs.StackRef]func() (indexedState, error){},
 	}
 }
 
-func readOnce[T any](mu *sync.Mutex, reads map[runlog.StackRef]func() (T, error), stack runlog.StackRef, read func() (T, error)) (T, error) {
+func readOnce[T any](mu *sync.Mutex, reads map[addrs.StackRef]func() (T, error), stack addrs.StackRef, read func() (T, error)) (T, error) {
 	mu.Lock()
 	if reads[stack] == nil {
 		reads[stack] = lazy.Shared(read)
@@ -49,14 +49,14 @@ func readOnce[T any](mu *sync.Mutex, reads map[runlog.StackRef]func() (T, error)
 	return once()
 }
 
-func (s *storedMoves) history(ctx context.Context, stack runlog.StackRef) (indexedHistory, error) {
+func (s *storedMoves) history(ctx context.Context, stack addrs.StackRef) (indexedHistory, error) {
 	return readOnce(&s.mu, s.histories, stack, func() (indexedHistory, error) {
 		h, err := s.bucket.Moves(ctx, stack)
 		return indexedHistory{History: h, departures: h.Departures()}, err
 	})
 }
 
-func (s *storedMoves) state(ctx context.Context, stack runlog.StackRef) (indexedState, error) {
+func (s *storedMoves) state(ctx context.Context, stack addrs.StackRef) (indexedState, error) {
 	return readOnce(&s.mu, s.states, stack, func() (indexedState, error) {
 		list, entries, err := stackgroup.Addresses(ctx, s.bucket, stack)
 		indexed := indexedState{list: list, entries: map[string]map[string]*state.Resource{}}
@@ -87,14 +87,14 @@ func addressSet(list []moves.Resource) map[string]bool {
 }
 
 // outermostOf returns the outermost stack of a resource in the account and region of another stack.
-func outermostOf(place runlog.StackRef, r moves.Resource) runlog.StackRef {
+func outermostOf(place addrs.StackRef, r moves.Resource) addrs.StackRef {
 	place.Name = state.OutermostStack(r.Stack)
 	return place
 }
 
 // plansByStack returns the plans of the outermost stacks.
-func (d *deployment) plansByStack() map[runlog.StackRef]*Stack {
-	plans := map[runlog.StackRef]*Stack{}
+func (d *deployment) plansByStack() map[addrs.StackRef]*Stack {
+	plans := map[addrs.StackRef]*Stack{}
 	for _, p := range d.plans {
 		plans[p.ref()] = p
 	}

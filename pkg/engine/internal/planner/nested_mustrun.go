@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -49,8 +49,8 @@ func withNested(plans []*Stack) (all []*Stack) {
 	return all
 }
 
-func (p *Stack) ref() runlog.StackRef {
-	return runlog.StackRef{Account: p.View.Account, Region: p.View.Region, Name: p.View.Stack}
+func (p *Stack) ref() addrs.StackRef {
+	return addrs.StackRef{Account: p.View.Account, Region: p.View.Region, Name: p.View.Stack}
 }
 
 // nestIn links the plan of a nested stack to its parent's plan. The nested plan is made without the parent's secrets. If the parent passes

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -74,7 +75,7 @@ func assumeReverted(ws *workingstate.State, replay plan.Replay) {
 	if ws.Persisted == nil {
 		return
 	}
-	ws.Persisted = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
+	ws.Persisted = workingstate.CopyRecord(ws.Persisted, addrs.StackRef{})
 	for id, before := range workingstate.Restored(replay) {
 		if before == nil {
 			delete(ws.Persisted.Resources, id)
@@ -83,5 +84,5 @@ func assumeReverted(ws *workingstate.State, replay plan.Replay) {
 		ws.Persisted.Resources[id] = before
 		ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool { return physical.SameID(old.Resource, before) })
 	}
-	ws.Record = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
+	ws.Record = workingstate.CopyRecord(ws.Persisted, addrs.StackRef{})
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -76,7 +76,7 @@ func TestANestedStackThatBecomesSomethingElseIsGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rec := workingstate.CopyRecord(nil, runlog.StackRef{Name: "Parent"})
+	rec := workingstate.CopyRecord(nil, addrs.StackRef{Name: "Parent"})
 	rec.Resources["Kid"] = &state.Resource{ResourceType: resourcetype.Stack}
 	v := &secrets.Places{Template: parsed}
 	found, diags := nestedIn(v, rec, diff.Result{Changes: []diff.Change{{LogicalID: "Kid", Action: diff.ActionReplace, Retain: true}}})

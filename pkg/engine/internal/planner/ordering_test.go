@@ -8,8 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestTheSecondOfTwoEqualRulesWaitsForTheFirst(t *testing.T) {
@@ -24,7 +24,7 @@ func TestTheSecondOfTwoEqualRulesWaitsForTheFirst(t *testing.T) {
 		creates.Operations = append(creates.Operations, plan.Operation{ID: id, LogicalID: id, Action: plan.ActionCreate})
 	}
 	want := map[string][]string{"Second": {"First"}}
-	for _, op := range newStackSlots(runlog.StackRef{Region: "eu-west-1", Name: "App"}, nil, wanted, nil).Order(creates).Operations {
+	for _, op := range newStackSlots(addrs.StackRef{Region: "eu-west-1", Name: "App"}, nil, wanted, nil).Order(creates).Operations {
 		if !slices.Equal(op.DependsOn, want[op.ID]) {
 			t.Errorf("%s depends on %v, want %v", op.ID, op.DependsOn, want[op.ID])
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -243,7 +244,7 @@ func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
 }
 
 // familyID returns the ID of a stack's outermost stack.
-func familyID(ref runlog.StackRef) string {
+func familyID(ref addrs.StackRef) string {
 	ref.Name = state.OutermostStack(ref.Name)
 	return runstore.StackID(ref)
 }
@@ -344,7 +345,7 @@ func (pr *prediction) scope(p *Stack, parameters map[string]predicted) (*intrins
 
 // publishedKey identifies the value that a stack reads under an intrinsic.Foreign name. The name of an output has its region, and ends with
 // a role if the output is in another account.
-func publishedKey(reader runlog.StackRef, name string) string {
+func publishedKey(reader addrs.StackRef, name string) string {
 	if strings.HasPrefix(name, intrinsic.OutputPrefix) {
 		var role string
 		name, role, _ = strings.Cut(name, "|arn:")

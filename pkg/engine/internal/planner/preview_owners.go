@@ -16,12 +16,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // A preview owns only what it has created. It does not own a setting that it would overwrite, or a later resource of the same name.
@@ -227,11 +227,11 @@ func (planner Planner) blamePreviews(ctx context.Context, req request.Request, d
 }
 
 // causes reports whether an error names a stack, or a resource that the stack has created and whose name is in the way.
-func (planner Planner) causes(ctx context.Context, stack runlog.StackRef, d diag.Diagnostic) bool {
+func (planner Planner) causes(ctx context.Context, stack addrs.StackRef, d diag.Diagnostic) bool {
 	if d.Code != codes.NameTaken {
 		return slices.Contains(strings.FieldsFunc(d.Summary+" "+d.Detail, func(r rune) bool { return strings.ContainsRune(" ,./~()", r) }), stack.Name)
 	}
-	found, _ := stackgroup.Inspect(ctx, planner.States, []runlog.StackRef{stack})
+	found, _ := stackgroup.Inspect(ctx, planner.States, []addrs.StackRef{stack})
 	for key, created := range found[0].Member.Created {
 		if created && strings.Contains(" "+d.Detail+" ", " "+key+" ") {
 			return true

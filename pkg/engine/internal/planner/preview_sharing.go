@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -89,7 +90,7 @@ func (d *deployment) addUnselectedTo(ctx context.Context, own *sharing.Owned) {
 	g.Stacks = slices.DeleteFunc(slices.Clone(g.Stacks), func(e stackgroup.Entry) bool {
 		return slices.ContainsFunc(d.req.Stacks, func(s request.Stack) bool { return s.StackRef == e.StackRef })
 	})
-	refs := collections.Map(g.Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef })
+	refs := collections.Map(g.Stacks, func(e stackgroup.Entry) addrs.StackRef { return e.StackRef })
 	found, _ := stackgroup.Inspect(ctx, d.States, refs)
 	for i, stored := range found {
 		if !stored.Member.Preview || stored.Member.Name != g.Name {

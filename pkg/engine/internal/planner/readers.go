@@ -13,14 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // OtherAccounts returns for each planned stack the stacks of other accounts that may read its outputs. They are known from the app, from
 // the sidecars of the deployment's stacks, and from the stack's earlier deploys.
 func OtherAccounts(req request.Request, plans []*Stack) resolver.OtherAccounts {
 	readers := resolver.OtherAccounts{}
-	add := func(producer, reader runlog.StackRef) { readers[producer] = append(readers[producer], reader) }
+	add := func(producer, reader addrs.StackRef) { readers[producer] = append(readers[producer], reader) }
 	for _, link := range req.Links {
 		if link.Reader.Account != link.Source.Account {
 			add(link.Source, link.Reader)
@@ -33,7 +33,7 @@ func OtherAccounts(req request.Request, plans []*Stack) resolver.OtherAccounts {
 		for _, p := range withNested([]*Stack{root}) {
 			for _, v := range slices.Concat(p.imported, p.file.Facts.FromStacks().Values) {
 				if o, _ := crossstack.ParseOutput(v.Name); o.Account != "" {
-					add(runlog.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}, root.ref())
+					add(addrs.StackRef{Account: o.Account, Region: o.Region, Name: o.Stack}, root.ref())
 				}
 			}
 		}
@@ -71,7 +71,7 @@ func (p readStack) warnOfUndecided() diag.Diagnostics {
 	return collections.Map(p.undecided, func(u resolver.ExportUser) diag.Diagnostic { return undecidedReader(p.ref(), u.Reader) })
 }
 
-func undecidedReader(producer runlog.StackRef, r resolver.Reader) diag.Diagnostic {
+func undecidedReader(producer addrs.StackRef, r resolver.Reader) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.ExportInUse, Stack: producer.Name, Path: "Outputs", Summary: "the value of the export " + r.Name + " may change, and it is imported",
 		Detail: "stack " + r.Label(producer) + " would keep the old value, and the resources behind it would not be deleted yet",

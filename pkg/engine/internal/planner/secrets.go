@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -101,7 +101,7 @@ func (c *comparison) readsOfNested() (needs []secrets.Need) {
 // traceSecrets traces each secret that a deployment has to write back to the stack that it comes from. It forces the nested stacks on that
 // path to run, and reports an error for a secret that no stack will have.
 func traceSecrets(plans []*Stack, earlier *resolver.EarlierStacks) diag.Diagnostics {
-	s := secretTracer{earlier: earlier, plans: map[runlog.StackRef]*Stack{}, seen: map[source]bool{}}
+	s := secretTracer{earlier: earlier, plans: map[addrs.StackRef]*Stack{}, seen: map[source]bool{}}
 	all := withNested(plans)
 	for _, p := range all {
 		s.plans[p.ref()] = p
@@ -119,7 +119,7 @@ func traceSecrets(plans []*Stack, earlier *resolver.EarlierStacks) diag.Diagnost
 
 type secretTracer struct {
 	earlier *resolver.EarlierStacks
-	plans   map[runlog.StackRef]*Stack
+	plans   map[addrs.StackRef]*Stack
 	seen    map[source]bool
 	diags   diag.Diagnostics
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // wantedSlot is a resource of the template, with the data that decisions about slots need.
@@ -32,7 +32,7 @@ type wantedSlot struct {
 
 // stackSlots is the plan of one stack, seen as changes to slots.
 type stackSlots struct {
-	ref     runlog.StackRef
+	ref     addrs.StackRef
 	record  *state.Record
 	wanted  map[string]wantedSlot
 	changes map[string]diff.Change
@@ -58,7 +58,7 @@ func (h holding) leaves() bool {
 func (h holding) remains() bool { return h.Change == request.SlotKept || h.arrives() }
 
 // newStackSlots derives the slot changes from a plan. record is nil for a new stack, and wanted is empty for a destroy.
-func newStackSlots(ref runlog.StackRef, record *state.Record, wanted map[string]wantedSlot, changes []diff.Change) *stackSlots {
+func newStackSlots(ref addrs.StackRef, record *state.Record, wanted map[string]wantedSlot, changes []diff.Change) *stackSlots {
 	s := &stackSlots{ref: ref, record: record, wanted: wanted, changes: map[string]diff.Change{}}
 	ids := slices.Sorted(maps.Keys(wanted))
 	for _, c := range changes {
@@ -147,7 +147,7 @@ func (s *stackSlots) add(id string, deleted map[string]bool) {
 	}
 }
 
-func holdingOf(in runlog.StackRef, id string, sl slot.Slot, inline bool, r *state.Resource) holding {
+func holdingOf(in addrs.StackRef, id string, sl slot.Slot, inline bool, r *state.Resource) holding {
 	h := holding{slot: sl, SlotHolder: request.SlotHolder{
 		Key: keyOf(in.Account, sl), Stack: in.Name, Region: in.Region, LogicalID: id, Inline: inline, Resource: r,
 	}}

@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -248,8 +247,8 @@ func (d *decision) refuseSecret(h holding) bool {
 }
 
 func refactorOrSplit(old, h holding, account string) string {
-	stack := func(of holding) runlog.StackRef {
-		return addrs.Outermost(runlog.StackRef{Account: account, Region: of.Region, Name: of.Stack})
+	stack := func(of holding) addrs.StackRef {
+		return addrs.Outermost(addrs.StackRef{Account: account, Region: of.Region, Name: of.Stack})
 	}
 	return "If they are the same, run `slipway refactor --write --move " + old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID +
 		" " + addrs.InCommand(stack(old), stack(h)) + "` first. If not, add the new resource in one deploy and remove the old one in the next."
@@ -345,7 +344,7 @@ func (d *decision) restore(h, next holding) {
 	switch {
 	case !d.has(next.SlotHolder) || next.Inline:
 		d.warn(h.LogicalID, "the policy of "+h.LogicalID+" may stay in force", "the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
-			"Run "+tasks.DriftCommand(runlog.StackRef{Account: d.ref.Account, Region: next.Region, Name: next.Stack}, "--revert")+
+			"Run "+tasks.DriftCommand(addrs.StackRef{Account: d.ref.Account, Region: next.Region, Name: next.Stack}, "--revert")+
 				" afterwards to restore the policy of "+next.LogicalID+".")
 	case !slices.Contains(next.Resource.UnsettledProperties, document):
 		d.Edits = append(d.Edits, SlotEdit{LogicalID: next.LogicalID, Rewrite: document})

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const queuePolicy = "AWS::SQS::QueuePolicy"
@@ -31,7 +31,7 @@ func decide(deployed, template policies) slotOutcome {
 	for id, properties := range template {
 		wanted[id] = wantedSlot{Type: queuePolicy, Properties: properties}
 	}
-	return newStackSlots(runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}, record, wanted, changes).Decide(nil, nil)
+	return newStackSlots(addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}, record, wanted, changes).Decide(nil, nil)
 }
 
 func TestPoliciesOnSeveralQueues(t *testing.T) {
@@ -111,7 +111,7 @@ func TestOnlyTheNotificationsOfAManagedBucketAreASlot(t *testing.T) {
 		}
 		record := &state.Record{Resources: map[string]*state.Resource{"Old": {ResourceType: notifications, PhysicalID: "old", Properties: properties}}}
 		wanted := map[string]wantedSlot{"New": {Type: notifications, Properties: properties}}
-		got := newStackSlots(runlog.StackRef{Name: "App"}, record, wanted, []diff.Change{{LogicalID: "Old", Action: diff.ActionDelete}}).Decide(nil, nil)
+		got := newStackSlots(addrs.StackRef{Name: "App"}, record, wanted, []diff.Change{{LogicalID: "Old", Action: diff.ActionDelete}}).Decide(nil, nil)
 		if tookOver := len(got.Edits) == 1 && got.Edits[0].From == "Old"; tookOver != takesOver || len(got.Diags) > 0 {
 			t.Errorf("Managed is %v: the outcome is %+v, want a takeover to be %t", managed, got, takesOver)
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // concurrentReads is how many stacks a search reads at once.
@@ -68,7 +67,7 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 	return s.found[account], s.warnings[account], nil
 }
 
-func ownersIn(ref runlog.StackRef, record *state.Record) (owners []request.SlotHolder) {
+func ownersIn(ref addrs.StackRef, record *state.Record) (owners []request.SlotHolder) {
 	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 		r := record.Resources[id]
 		for _, sl := range slotsOf(ref.Region, r) {

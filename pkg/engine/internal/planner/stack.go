@@ -22,11 +22,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -163,7 +163,7 @@ type Stack struct {
 	// destroyedLast is true for a stack that a deploy destroys after it has deployed the others.
 	destroyedLast bool
 	// leftOut is set in the first plan of a deployment. It has the stacks that stay with CloudFormation.
-	leftOut []runlog.StackRef
+	leftOut []addrs.StackRef
 	// ownLeftovers are the physical IDs that leftByDeployment returns.
 	ownLeftovers []string
 	// lateErrors are reported when all stacks of the deployment are planned.

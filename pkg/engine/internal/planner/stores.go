@@ -19,11 +19,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -32,7 +32,7 @@ import (
 
 // store is a stateful resource from which an app reads its data.
 type store struct {
-	stack               runlog.StackRef
+	stack               addrs.StackRef
 	logicalID, typeName string
 	// label is "Stack/Resource". physicalID is empty if the deploy creates the store.
 	label, physicalID string
@@ -79,10 +79,10 @@ type stackStores struct {
 	byName physical.Index[store]
 	others map[string]bool
 	// nested are its nested stacks, and sources are the stacks that it reads from.
-	nested, sources []runlog.StackRef
+	nested, sources []addrs.StackRef
 }
 
-func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
+func existingStore(stack addrs.StackRef, id string, r *state.Resource) store {
 	s := store{
 		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, entry: r, name: physical.LastWord(r.PhysicalID),
 		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id), cluster: resourcetype.ClusterOf(r.ResourceType, r.ResolvedProperties()),
@@ -95,7 +95,7 @@ func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
 }
 
 // storesOf describes a state, which may be nil.
-func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
+func storesOf(stack addrs.StackRef, rec *state.Record) *stackStores {
 	found := &stackStores{byName: physical.Index[store]{}, others: map[string]bool{}}
 	if rec == nil {
 		return found
@@ -154,9 +154,9 @@ func (s *stackStores) addCustomNames(p *Stack) {
 	}
 }
 
-func (s *stackStores) addSources(reader runlog.StackRef, reads crossstack.Reads) {
+func (s *stackStores) addSources(reader addrs.StackRef, reads crossstack.Reads) {
 	add := func(account, region, name string) {
-		s.sources = append(s.sources, runlog.StackRef{Account: account, Region: region, Name: state.OutermostStack(name)})
+		s.sources = append(s.sources, addrs.StackRef{Account: account, Region: region, Name: state.OutermostStack(name)})
 	}
 	for _, i := range reads.Imports {
 		add(reader.Account, i.SourceRegion, i.SourceStack)
@@ -174,12 +174,12 @@ func (s *stackStores) addSources(reader runlog.StackRef, reads crossstack.Reads)
 // storeSearch serves all stacks of a deployment, and reads each state at most once.
 type storeSearch struct {
 	states stackstate.Bucket
-	plans  map[runlog.StackRef]*Stack
+	plans  map[addrs.StackRef]*Stack
 	graph  *references
-	read   map[runlog.StackRef]*stackStores
+	read   map[addrs.StackRef]*stackStores
 	// deployed has the outermost stacks of the deployment by their account and region, and together has their stores in one index.
-	deployed map[runlog.StackRef][]runlog.StackRef
-	together map[runlog.StackRef]*stackStores
+	deployed map[addrs.StackRef][]addrs.StackRef
+	together map[addrs.StackRef]*stackStores
 	// parameters has the SSM parameters that the deployment writes, by resolver.NameOf.
 	parameters map[string]node
 }
@@ -192,10 +192,10 @@ type plannedValue struct {
 
 func newStoreSearch(states stackstate.Bucket, g *references, others []request.Stack) *storeSearch {
 	s := &storeSearch{
-		states: states, plans: map[runlog.StackRef]*Stack{}, graph: g, read: map[runlog.StackRef]*stackStores{},
-		deployed: map[runlog.StackRef][]runlog.StackRef{}, together: map[runlog.StackRef]*stackStores{}, parameters: map[string]node{},
+		states: states, plans: map[addrs.StackRef]*Stack{}, graph: g, read: map[addrs.StackRef]*stackStores{},
+		deployed: map[addrs.StackRef][]addrs.StackRef{}, together: map[addrs.StackRef]*stackStores{}, parameters: map[string]node{},
 	}
-	add := func(stack runlog.StackRef) {
+	add := func(stack addrs.StackRef) {
 		s.deployed[environmentOf(stack)] = append(s.deployed[environmentOf(stack)], stack)
 	}
 	for _, other := range others {
@@ -216,12 +216,12 @@ func newStoreSearch(states stackstate.Bucket, g *references, others []request.St
 	return s
 }
 
-func environmentOf(stack runlog.StackRef) runlog.StackRef {
-	return runlog.StackRef{Account: stack.Account, Region: stack.Region}
+func environmentOf(stack addrs.StackRef) addrs.StackRef {
+	return addrs.StackRef{Account: stack.Account, Region: stack.Region}
 }
 
 // around returns the stores of all stacks of the deployment in the account and region of one. A literal or an SSM parameter can name them.
-func (s *storeSearch) around(ctx context.Context, root runlog.StackRef) (*stackStores, error) {
+func (s *storeSearch) around(ctx context.Context, root addrs.StackRef) (*stackStores, error) {
 	environment := environmentOf(root)
 	if all := s.together[environment]; all != nil {
 		return all, nil
@@ -229,7 +229,7 @@ func (s *storeSearch) around(ctx context.Context, root runlog.StackRef) (*stackS
 
 	all := storesOf(environment, nil)
 	s.together[environment] = all
-	return all, s.visit(ctx, s.deployed[environment], false, func(_ runlog.StackRef, found *stackStores) {
+	return all, s.visit(ctx, s.deployed[environment], false, func(_ addrs.StackRef, found *stackStores) {
 		maps.Copy(all.others, found.others)
 		for word, names := range found.byName {
 			all.byName[word] = append(all.byName[word], names...)
@@ -239,8 +239,8 @@ func (s *storeSearch) around(ctx context.Context, root runlog.StackRef) (*stackS
 
 // visit visits some stacks and their nested stacks. With sources it also visits the stacks that they read from or have read from, directly
 // or not.
-func (s *storeSearch) visit(ctx context.Context, open []runlog.StackRef, sources bool, visit func(runlog.StackRef, *stackStores)) error {
-	seen := map[runlog.StackRef]bool{}
+func (s *storeSearch) visit(ctx context.Context, open []addrs.StackRef, sources bool, visit func(addrs.StackRef, *stackStores)) error {
+	seen := map[addrs.StackRef]bool{}
 	for len(open) > 0 {
 		stack := open[0]
 		open = open[1:]
@@ -262,7 +262,7 @@ func (s *storeSearch) visit(ctx context.Context, open []runlog.StackRef, sources
 	return nil
 }
 
-func (s *storeSearch) of(ctx context.Context, stack runlog.StackRef) (*stackStores, error) {
+func (s *storeSearch) of(ctx context.Context, stack addrs.StackRef) (*stackStores, error) {
 	if found := s.read[stack]; found != nil {
 		return found, nil
 	}
@@ -298,20 +298,20 @@ type visibleStores struct {
 	stacks []*stackStores
 	names  []physical.Index[store]
 	// linked has the family and the stacks that it reads from.
-	linked map[runlog.StackRef]bool
+	linked map[addrs.StackRef]bool
 	// followed has the results of follow.
 	followed map[plannedValue][]store
 }
 
 // visibleFrom describes the stacks that visit finds from one, and then the rest of its deployment.
-func (s *storeSearch) visibleFrom(ctx context.Context, root runlog.StackRef, sources bool) (visibleStores, error) {
-	visible := visibleStores{storeSearch: s, followed: map[plannedValue][]store{}, linked: map[runlog.StackRef]bool{}}
-	add := func(stack runlog.StackRef, found *stackStores) {
+func (s *storeSearch) visibleFrom(ctx context.Context, root addrs.StackRef, sources bool) (visibleStores, error) {
+	visible := visibleStores{storeSearch: s, followed: map[plannedValue][]store{}, linked: map[addrs.StackRef]bool{}}
+	add := func(stack addrs.StackRef, found *stackStores) {
 		visible.linked[stack] = true
 		visible.stacks = append(visible.stacks, found)
 		visible.names = append(visible.names, found.byName)
 	}
-	if err := s.visit(ctx, []runlog.StackRef{root}, sources, add); err != nil {
+	if err := s.visit(ctx, []addrs.StackRef{root}, sources, add); err != nil {
 		return visible, err
 	}
 

@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // cdk deploys one stack at a time, so an app never had to declare an order for stacks that write one resourcetype.SharedSetting. This file
@@ -26,7 +26,7 @@ func (set settingSet) add(typeName string, properties map[string]any) {
 }
 
 // turns returns the groups of stacks that must run one after another.
-func (d *deployment) turns(ctx context.Context) (groups [][]runlog.StackRef) {
+func (d *deployment) turns(ctx context.Context) (groups [][]addrs.StackRef) {
 	if len(d.plans) < 2 {
 		return nil
 	}
@@ -53,7 +53,7 @@ func (d *deployment) turns(ctx context.Context) (groups [][]runlog.StackRef) {
 		setting         resourcetype.SharedSetting
 		account, region string
 	}
-	writers := map[scope][]runlog.StackRef{}
+	writers := map[scope][]addrs.StackRef{}
 	for i, s := range d.req.Stacks {
 		for setting := range written[i] {
 			in := scope{setting, s.Account, s.Region}

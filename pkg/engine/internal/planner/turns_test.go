@@ -8,13 +8,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func TestStacksTakeTurnsWithinTheirAccountAndRegion(t *testing.T) {
 	d := &deployment{Planner: Planner{Objects: &memory.Objects{}}}
 	add := func(account, region, name string, c diff.Change) *Stack {
-		d.req.Stacks = append(d.req.Stacks, request.Stack{StackRef: runlog.StackRef{Account: account, Region: region, Name: name}, TemplateKey: "absent"})
+		d.req.Stacks = append(d.req.Stacks, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: name}, TemplateKey: "absent"})
 		c.LogicalID = "N"
 		c.Type = "Custom::S3BucketNotifications"
 		p := &Stack{desired: map[string]map[string]any{"N": {"Managed": false}}}

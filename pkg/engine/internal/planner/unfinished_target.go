@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // No rollback has an unfinished target. A deploy that changes an unfinished resource runs as with --no-rollback, and `slipway rollback`
@@ -84,7 +83,7 @@ func (c *comparison) keptEntries() map[string]*state.Resource {
 
 // unfinishedBelow returns the address of an unfinished resource in the nested stacks among some entries of a stack, or "". It reads only
 // the states of nested stacks whose last deploy has not succeeded.
-func (c *comparison) unfinishedBelow(ctx context.Context, parent runlog.StateAddress, entries map[string]*state.Resource) (string, error) {
+func (c *comparison) unfinishedBelow(ctx context.Context, parent addrs.StateAddress, entries map[string]*state.Resource) (string, error) {
 	for _, stackID := range slices.Sorted(maps.Keys(entries)) {
 		if entry := entries[stackID]; !workingstate.IsNested(entry) || len(entry.UnsettledProperties) == 0 {
 			continue

@@ -16,11 +16,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file names the stacks that use a published store without being readers of its stack. After an import, they still have its name
@@ -37,16 +37,16 @@ type doomedStore struct {
 // warnOfOtherUsers names the stacks outside the deployment that use a store which it deletes. It reads the states of the store's region
 // once, and nothing if no published store is deleted.
 func (d *deployment) warnOfOtherUsers(ctx context.Context) (diags diag.Diagnostics, _ error) {
-	selected := map[runlog.StackRef]bool{}
-	byPlace := map[runlog.StackRef][]doomedStore{}
+	selected := map[addrs.StackRef]bool{}
+	byPlace := map[addrs.StackRef][]doomedStore{}
 	for _, p := range withNested(d.plans) {
-		place := runlog.StackRef{Account: p.View.Account, Region: partition.Region(p.View.Region)}
-		selected[runlog.StackRef{Account: place.Account, Region: place.Region, Name: state.OutermostStack(p.View.Stack)}] = true
+		place := addrs.StackRef{Account: p.View.Account, Region: partition.Region(p.View.Region)}
+		selected[addrs.StackRef{Account: place.Account, Region: place.Region, Name: state.OutermostStack(p.View.Stack)}] = true
 		if stores := p.doomedStores(); len(stores) > 0 {
 			byPlace[place] = append(byPlace[place], stores...)
 		}
 	}
-	inOrder := func(a, b runlog.StackRef) int {
+	inOrder := func(a, b addrs.StackRef) int {
 		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region))
 	}
 	for _, place := range slices.SortedFunc(maps.Keys(byPlace), inOrder) {
@@ -96,13 +96,13 @@ func (p *Stack) doomedStores() (stores []doomedStore) {
 }
 
 // findUsers returns, for each store, the outermost stacks of a region that use it and are not selected.
-func (d *deployment) findUsers(ctx context.Context, place runlog.StackRef, selected map[runlog.StackRef]bool, stores []doomedStore) ([][]string, error) {
+func (d *deployment) findUsers(ctx context.Context, place addrs.StackRef, selected map[addrs.StackRef]bool, stores []doomedStore) ([][]string, error) {
 	stacks, err := d.States.ListAccount(ctx, place.Account)
 	if err != nil {
 		return nil, err
 	}
-	stacks = slices.DeleteFunc(stacks, func(at runlog.StateAddress) bool {
-		return at.Region != place.Region || selected[runlog.StackRef{Account: place.Account, Region: at.Region, Name: state.OutermostStack(at.Name)}]
+	stacks = slices.DeleteFunc(stacks, func(at addrs.StateAddress) bool {
+		return at.Region != place.Region || selected[addrs.StackRef{Account: place.Account, Region: at.Region, Name: state.OutermostStack(at.Name)}]
 	})
 	used := make([][]bool, len(stacks))
 	var reads errgroup.Group

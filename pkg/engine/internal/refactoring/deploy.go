@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // ForDeploy is Refactor for the given moves of a deploy, and for the parts that follow them. It returns all that it has moved.
@@ -88,12 +87,12 @@ func (r *refactoring) requireIdle(ctx context.Context, st *statecmd.Stack) error
 // carryAssets notes in each outermost stack whose assets it has gained. A control plane then does not judge their publishers again.
 // A new stack also keeps the asset storage of cdk bootstrap if a source does.
 func (r *refactoring) carryAssets() (err error) {
-	roots := map[runlog.StackRef]*statecmd.Stack{}
+	roots := map[addrs.StackRef]*statecmd.Stack{}
 	for _, st := range r.roots {
 		roots[st.StackRef] = st
 	}
 	rootOf := func(p location) *statecmd.Stack {
-		return roots[runlog.StackRef{Account: p.stack.Account, Region: p.stack.Region, Name: state.OutermostStack(p.stack.Name)}]
+		return roots[addrs.StackRef{Account: p.stack.Account, Region: p.stack.Region, Name: state.OutermostStack(p.stack.Name)}]
 	}
 	for _, m := range r.moves {
 		from := rootOf(m.from)
@@ -116,7 +115,7 @@ func (r *refactoring) carryAssets() (err error) {
 // record remembers the moves under their sources, and under the other addresses of their chains in the app's file.
 func (r *refactoring) record(ctx context.Context) error {
 	req := r.session.Request
-	own := collections.Set(collections.Map(r.roots, func(st *statecmd.Stack) runlog.StackRef { return st.StackRef }))
+	own := collections.Set(collections.Map(r.roots, func(st *statecmd.Stack) addrs.StackRef { return st.StackRef }))
 	resolution := req.Moves.Resolve()
 	preview := r.concernsPreview()
 	earlier := func(m move) (addresses []moves.Address) {

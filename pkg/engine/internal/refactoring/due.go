@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Due is what the app's file of moves means for the present state.
@@ -40,12 +40,12 @@ type Due struct {
 type dueSearch struct {
 	states   stackstate.Bucket
 	req      request.Request
-	selected map[runlog.StackRef]bool
+	selected map[addrs.StackRef]bool
 	// These four cache what has been read.
-	stored    map[runlog.StackRef]storedStack
+	stored    map[addrs.StackRef]storedStack
 	indexes   map[indexKey]moves.Index
-	groups    map[runlog.StackRef]stackgroup.Membership
-	histories map[runlog.StackRef]moves.History
+	groups    map[addrs.StackRef]stackgroup.Membership
+	histories map[addrs.StackRef]moves.History
 	// links are those that concern a stack of the request.
 	links []moves.Link
 	// taken has the target of each move that is due by its source, and filled has the targets.
@@ -63,7 +63,7 @@ type storedStack struct {
 }
 
 type indexKey struct {
-	stack     runlog.StackRef
+	stack     addrs.StackRef
 	stackPath string
 }
 
@@ -84,9 +84,9 @@ type candidate struct {
 // FindDue compares the links of a request with the state. It takes no lock, and reads only the stacks that they name.
 func FindDue(ctx context.Context, states stackstate.Bucket, req request.Request) (Due, error) {
 	s := &dueSearch{
-		states: states, req: req, selected: map[runlog.StackRef]bool{}, taken: map[placed]string{}, filled: map[placed]bool{},
-		named: map[placed]bool{}, stored: map[runlog.StackRef]storedStack{},
-		indexes: map[indexKey]moves.Index{}, groups: map[runlog.StackRef]stackgroup.Membership{}, histories: map[runlog.StackRef]moves.History{},
+		states: states, req: req, selected: map[addrs.StackRef]bool{}, taken: map[placed]string{}, filled: map[placed]bool{},
+		named: map[placed]bool{}, stored: map[addrs.StackRef]storedStack{},
+		indexes: map[indexKey]moves.Index{}, groups: map[addrs.StackRef]stackgroup.Membership{}, histories: map[addrs.StackRef]moves.History{},
 	}
 	for _, stack := range req.Stacks {
 		s.selected[stack.StackRef] = true
@@ -146,7 +146,7 @@ func (s *dueSearch) findLinks(ctx context.Context, resolution *moves.Resolution)
 
 // findUses lists what a deploy has to record about the entries of its stacks.
 func (s *dueSearch) findUses(ctx context.Context, resolution *moves.Resolution) error {
-	byStack := map[runlog.StackRef][]moves.Use{}
+	byStack := map[addrs.StackRef][]moves.Use{}
 	for _, u := range resolution.Uses() {
 		if s.selected[u.Stack] && (u.HasSource || u.HasTarget) {
 			byStack[u.Stack] = append(byStack[u.Stack], u)
@@ -234,7 +234,7 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 			return nil, err
 		}
 		release := func(r moves.Resource) string {
-			return tasks.RemoveCommand(runlog.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
+			return tasks.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
 		}
 		commands := release(c.source)
 		if arrived {
@@ -378,7 +378,7 @@ func (s *dueSearch) arrived(ctx context.Context, l moves.Link) (bool, error) {
 }
 
 // index returns the resources in the state of an outermost stack and its nested stacks.
-func (s *dueSearch) index(ctx context.Context, stack runlog.StackRef, stackPath string) (moves.Index, error) {
+func (s *dueSearch) index(ctx context.Context, stack addrs.StackRef, stackPath string) (moves.Index, error) {
 	key := indexKey{stack, stackPath}
 	if x, known := s.indexes[key]; known {
 		return x, nil
@@ -402,11 +402,11 @@ func (s *dueSearch) index(ctx context.Context, stack runlog.StackRef, stackPath 
 	return s.indexes[key], nil
 }
 
-func (s *dueSearch) groupOf(ctx context.Context, stack runlog.StackRef) (stackgroup.Membership, error) {
+func (s *dueSearch) groupOf(ctx context.Context, stack addrs.StackRef) (stackgroup.Membership, error) {
 	if m, known := s.groups[stack]; known {
 		return m, nil
 	}
-	found, err := stackgroup.Inspect(ctx, s.states, []runlog.StackRef{stack})
+	found, err := stackgroup.Inspect(ctx, s.states, []addrs.StackRef{stack})
 	if err != nil {
 		return stackgroup.Membership{}, err
 	}
@@ -424,7 +424,7 @@ func (s *dueSearch) isExcused(ctx context.Context, l moves.Link, stateful bool) 
 	return slices.Contains(h.Reuses, l.Reuse()) || (l.Expanded && slices.Contains(h.Served, l.Entry)), err
 }
 
-func (s *dueSearch) history(ctx context.Context, stack runlog.StackRef) (moves.History, error) {
+func (s *dueSearch) history(ctx context.Context, stack addrs.StackRef) (moves.History, error) {
 	h, known := s.histories[stack]
 	if !known {
 		var err error

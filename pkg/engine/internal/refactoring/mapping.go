@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // mapping validates the given moves, and returns the source of each destination.
@@ -99,7 +98,7 @@ func (r *refactoring) addNamed(given []tasks.Move, entries, optional []moves.Ent
 
 // hasArrived reports whether the state has something at an entry's target, and the app has left its source.
 func (r *refactoring) hasArrived(u moves.Use) bool {
-	at := runlog.StackRef{Account: u.Stack.Account, Region: u.Stack.Region}
+	at := addrs.StackRef{Account: u.Stack.Account, Region: u.Stack.Region}
 	inventory := r.inventories()[at]
 	if inventory == nil || !u.HasTarget {
 		return false
@@ -112,7 +111,7 @@ func (r *refactoring) hasArrived(u moves.Use) bool {
 
 // sourceFinder returns a function that finds both ends of a link among the stacks of the refactor.
 func (r *refactoring) sourceFinder() func(moves.Link) (from, to location, found bool) {
-	deployed := map[runlog.StackRef][]moves.Resource{}
+	deployed := map[addrs.StackRef][]moves.Resource{}
 	for at, inventory := range r.inventories() {
 		for _, one := range inventory.Deployed {
 			at.Name = one.Address().Stack

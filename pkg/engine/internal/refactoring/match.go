@@ -9,10 +9,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -22,8 +22,8 @@ import (
 type move struct{ from, to location }
 
 // place is the account and the region of a stack.
-func (p location) place() runlog.StackRef {
-	return runlog.StackRef{Account: p.stack.Account, Region: p.stack.Region}
+func (p location) place() addrs.StackRef {
+	return addrs.StackRef{Account: p.stack.Account, Region: p.stack.Region}
 }
 
 // matcher has the pairs of a refactor. Its maps of pairs have the source of each destination.
@@ -47,8 +47,8 @@ type matcher struct {
 }
 
 // inventories returns the resources in the states and the templates of each account and region.
-func (r *refactoring) inventories() map[runlog.StackRef]*moves.Inventory {
-	all := map[runlog.StackRef]*moves.Inventory{}
+func (r *refactoring) inventories() map[addrs.StackRef]*moves.Inventory {
+	all := map[addrs.StackRef]*moves.Inventory{}
 	for _, st := range r.stacks {
 		at := location{stack: st}.place()
 		if all[at] == nil {
@@ -74,7 +74,7 @@ func storedIDs(st *statecmd.Stack) []string {
 }
 
 // locate returns the location of a resource in an account and region. Its stack is nil if the refactor does not have it.
-func (r *refactoring) locate(at runlog.StackRef, resource moves.Resource) location {
+func (r *refactoring) locate(at addrs.StackRef, resource moves.Resource) location {
 	at.Name = resource.Stack
 	return location{r.byRef[at], resource.LogicalID}
 }

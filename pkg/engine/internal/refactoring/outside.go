@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // A stack that the app lacks may have been renamed, or may belong to another variant of the app, such as production. Nothing tells the two
@@ -57,7 +57,7 @@ func (r *refactoring) holdBack(in tasks.RefactorInput) {
 
 // outsider is a deployed stack that is not in the app, and from which the refactor may take nothing.
 type outsider struct {
-	runlog.StackRef
+	addrs.StackRef
 	// related is true if it was synthesized together with a stack of the app, or shares a group with one.
 	related   bool
 	resources []stackgroup.Resource
@@ -133,14 +133,14 @@ func (r *refactoring) outsiders(ctx context.Context, ignored []string) []outside
 	states := r.session.Planner.States
 	related := slices.Clone(r.held)
 	remembers := false
-	places := map[runlog.StackRef]bool{} // It is true where a stack is new.
+	places := map[addrs.StackRef]bool{} // It is true where a stack is new.
 	skipped := collections.Merge(stackgroup.Names(r.session.Request.App), collections.Set(ignored))
 	for _, st := range r.roots {
 		skipped[st.Name] = true
 		if !inApp(st) {
 			continue
 		}
-		place := runlog.StackRef{Account: st.Account, Region: st.Region}
+		place := addrs.StackRef{Account: st.Account, Region: st.Region}
 		places[place] = places[place] || st.Working.Persisted == nil
 		if app := stackgroup.AppOf(st.Working.Sidecar); app != nil && st.Working.Persisted != nil {
 			remembers = true
@@ -162,8 +162,8 @@ func (r *refactoring) outsiders(ctx context.Context, ignored []string) []outside
 			}
 		}
 	}
-	refs = slices.DeleteFunc(refs, func(ref runlog.StackRef) bool {
-		_, near := places[runlog.StackRef{Account: ref.Account, Region: ref.Region}]
+	refs = slices.DeleteFunc(refs, func(ref addrs.StackRef) bool {
+		_, near := places[addrs.StackRef{Account: ref.Account, Region: ref.Region}]
 		return !near || skipped[ref.Name]
 	})
 	slices.SortFunc(refs, stackgroup.Compare)
@@ -176,7 +176,7 @@ func (r *refactoring) outsiders(ctx context.Context, ignored []string) []outside
 		reads.Go(func() error {
 			o := outsider{StackRef: ref, related: slices.Contains(related, ref)}
 			var found []stackgroup.Stored
-			found, o.err = stackgroup.Inspect(ctx, states, []runlog.StackRef{ref})
+			found, o.err = stackgroup.Inspect(ctx, states, []addrs.StackRef{ref})
 			if o.err == nil && !found[0].Member.Preview { // A refactor refuses the stacks of a preview.
 				o.resources, o.err = stackgroup.Resources(ctx, states, ref, found[0].Record)
 			}

@@ -8,13 +8,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // followers finds the resources that move because others do, although no entry pairs them. They are the parts of a resource that has moved,
@@ -33,7 +33,7 @@ type followers struct {
 
 // constructAt is an address in an account and region.
 type constructAt struct {
-	place   runlog.StackRef
+	place   addrs.StackRef
 	address moves.Address
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // A preview deletes its resources when it expires, so a resource moves only among the stacks of one preview, or among permanent ones.
@@ -62,7 +62,7 @@ func (r *refactoring) joinPreviewOfSources(ctx context.Context) error {
 		return nil
 	}
 	// joining has the source of each outermost stack that joins a preview.
-	joining := map[runlog.StackRef]*statecmd.Stack{}
+	joining := map[addrs.StackRef]*statecmd.Stack{}
 	for _, m := range r.moves {
 		from := r.byRef[outermostOf(m.from)]
 		to := r.byRef[outermostOf(m.to)]

@@ -3,18 +3,18 @@ package refactoring
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // redirectReaders records the references that a move between stacks creates. The resources already use each other, so their stacks must
 // protect them before the next deploy. A stack that gains a resource gets all references of its template, and the other stacks get those to
 // such a stack. The references have no values, so they count as outdated until their stack is deployed.
 func (r *refactoring) redirectReaders() {
-	gains := map[runlog.StackRef]bool{}
-	family := func(account, region, name string) runlog.StackRef {
-		return runlog.StackRef{Account: account, Region: partition.Region(region), Name: state.OutermostStack(name)}
+	gains := map[addrs.StackRef]bool{}
+	family := func(account, region, name string) addrs.StackRef {
+		return addrs.StackRef{Account: account, Region: partition.Region(region), Name: state.OutermostStack(name)}
 	}
 	for _, m := range r.moves {
 		from := m.from.stack

@@ -14,11 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // location is a logical ID in a stack, either in its state or in its template.
@@ -39,13 +39,13 @@ type refactoring struct {
 	input   tasks.RefactorInput
 	roots   []*statecmd.Stack
 	// held lists the stacks of the request from which the refactor may take nothing.
-	held []runlog.StackRef
+	held []addrs.StackRef
 	// stacks lists the stacks that have state or a template. drafts has the drafts of those with a template.
 	stacks []*statecmd.Stack
 	drafts map[*statecmd.Stack]*draft.Stack
-	byRef  map[runlog.StackRef]*statecmd.Stack
+	byRef  map[addrs.StackRef]*statecmd.Stack
 	// locators give the resources of each account and region their addresses.
-	locators map[runlog.StackRef]moves.Locator
+	locators map[addrs.StackRef]moves.Locator
 	// ofDeploy is true if a deploy applies the moves. fromFile has those that the app's file names.
 	ofDeploy bool
 	fromFile map[tasks.Move]bool
@@ -79,7 +79,7 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 	if err := r.draft(ctx, nil); err != nil {
 		return err
 	}
-	r.locators = map[runlog.StackRef]moves.Locator{}
+	r.locators = map[addrs.StackRef]moves.Locator{}
 	for at, inventory := range r.inventories() {
 		r.locators[at] = moves.NewLocator(inventory.Declared, inventory.Deployed)
 	}
@@ -141,7 +141,7 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *dr
 		stacks = append(stacks, slices.DeleteFunc(recorded, func(st *statecmd.Stack) bool { return r.drafts[st] != nil })...)
 	}
 	r.stacks = stacks
-	r.byRef = map[runlog.StackRef]*statecmd.Stack{}
+	r.byRef = map[addrs.StackRef]*statecmd.Stack{}
 	for _, st := range stacks {
 		r.byRef[st.StackRef] = st
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // entryWriter finds the entries that give the moves of a refactor in every environment.
@@ -30,7 +29,7 @@ func (r *refactoring) reportEntries(ctx context.Context, report tasks.EditReport
 	if !r.session.DryRun {
 		return diag.Errorf("a refactor that writes the file of moves must be a dry run", "").WithCode("invalid_usage")
 	}
-	var group []runlog.StackRef
+	var group []addrs.StackRef
 	for _, st := range r.roots {
 		if !inApp(st) && st.Working.Group.Name != "" && r.sharesGroup(st.Working.Group.Name) {
 			group = append(group, st.StackRef)
@@ -70,7 +69,7 @@ func (r *refactoring) sharesGroup(name string) bool {
 
 // resolve applies entries to the app, and to the stacks outside it that the refactor has.
 func (r *refactoring) resolve(entries []moves.Entry) *moves.Resolution {
-	var departed []runlog.StackRef
+	var departed []addrs.StackRef
 	for _, st := range r.roots {
 		if !inApp(st) {
 			departed = append(departed, st.StackRef)
@@ -95,7 +94,7 @@ func (w *entryWriter) unserved(list []move) []move {
 	})
 }
 
-func outermostOf(p location) runlog.StackRef {
+func outermostOf(p location) addrs.StackRef {
 	ref := p.stack.StackRef
 	ref.Name = state.OutermostStack(ref.Name)
 	return ref
@@ -104,7 +103,7 @@ func outermostOf(p location) runlog.StackRef {
 // withoutOtherBranches leaves out the moves that only revert what another branch has deployed here. Their entries would form a circle with
 // that branch's. A move stays if the user has named it, or if the file has the move that it reverts.
 func (w *entryWriter) withoutOtherBranches(ctx context.Context, list []move) (kept []move, _ error) {
-	histories := map[runlog.StackRef]moves.Departures{}
+	histories := map[addrs.StackRef]moves.Departures{}
 	var foreign []move
 	for _, m := range list {
 		departures, known := histories[outermostOf(m.to)]
@@ -137,7 +136,7 @@ func (w *entryWriter) withoutOtherBranches(ctx context.Context, list []move) (ke
 }
 
 // stacksInApp returns those stacks of a span that the app has in an account and region.
-func (w *entryWriter) stacksInApp(at runlog.StackRef, s moves.Span) (stacks []runlog.StackRef) {
+func (w *entryWriter) stacksInApp(at addrs.StackRef, s moves.Span) (stacks []addrs.StackRef) {
 	for _, name := range []string{s.To.Stack, s.From.Stack} {
 		at.Name = state.OutermostStack(name)
 		if w.drafts[w.byRef[at]] != nil {
@@ -147,7 +146,7 @@ func (w *entryWriter) stacksInApp(at runlog.StackRef, s moves.Span) (stacks []ru
 	return stacks
 }
 
-func (w *entryWriter) accountToShow(at runlog.StackRef) string {
+func (w *entryWriter) accountToShow(at addrs.StackRef) string {
 	if len(w.locators) > 1 {
 		return at.Account
 	}
@@ -169,12 +168,12 @@ func (w *entryWriter) revertsFile(m move) bool {
 	return false
 }
 
-func (w *entryWriter) generalize(list []move) map[runlog.StackRef][]moves.Span {
-	pairs := map[runlog.StackRef][]moves.Pair{}
+func (w *entryWriter) generalize(list []move) map[addrs.StackRef][]moves.Span {
+	pairs := map[addrs.StackRef][]moves.Pair{}
 	for _, m := range list {
 		pairs[m.to.place()] = append(pairs[m.to.place()], w.pairOf(m))
 	}
-	spans := map[runlog.StackRef][]moves.Span{}
+	spans := map[addrs.StackRef][]moves.Span{}
 	for at, inventory := range w.inventories() {
 		if len(pairs[at]) > 0 {
 			spans[at] = inventory.Generalize(pairs[at])
@@ -286,7 +285,7 @@ func (w *entryWriter) describe() (list []tasks.NewEntry) {
 	found := collections.Set(w.moves)
 	type served struct {
 		entry moves.Entry
-		stack runlog.StackRef
+		stack addrs.StackRef
 	}
 	moved := map[served]int{}
 	for _, l := range resolution.Links() {

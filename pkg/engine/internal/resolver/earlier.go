@@ -11,10 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -58,19 +58,19 @@ func NoEarlierStacks() *EarlierStacks {
 	return &EarlierStacks{own: map[entryKey]*entry{}}
 }
 
-func exportKey(in runlog.StackRef, name string) string { return NameOf(in, "export", name) }
+func exportKey(in addrs.StackRef, name string) string { return NameOf(in, "export", name) }
 
-func outputKey(of runlog.StackRef, output string) string { return NameOf(of, of.Name, output) }
+func outputKey(of addrs.StackRef, output string) string { return NameOf(of, of.Name, output) }
 
 // Export returns what the deployment does with an export name in the account and region of a stack.
-func (e *EarlierStacks) Export(in runlog.StackRef, name string) PlannedExport {
+func (e *EarlierStacks) Export(in addrs.StackRef, name string) PlannedExport {
 	planned, _ := lookUp[PlannedExport](e, exportEntry, exportKey(in, name))
 	return planned
 }
 
 // Claim records that a stack takes an export name which a later stack of the deployment still has. rejection is the error to report if that
 // stack keeps the name.
-func (e *EarlierStacks) Claim(in runlog.StackRef, name string, rejection diag.Diagnostic) {
+func (e *EarlierStacks) Claim(in addrs.StackRef, name string, rejection diag.Diagnostic) {
 	e.put(claimEntry, exportKey(in, name), rejection)
 }
 
@@ -155,7 +155,7 @@ var secretARN = lazy.Regexp(`^arn:[^:]+:secretsmanager:([^:]+):([^:]+):secret:((
 var parameterARN = lazy.Regexp(`^arn:[^:]+:ssm:([^:]+):([^:]+):parameter(/(.+))$`)
 
 // keysOf returns the results of NameOf for what a dynamic reference of a stack may mean.
-func keysOf(s runlog.StackRef, ref intrinsic.DynamicReference) []string {
+func keysOf(s addrs.StackRef, ref intrinsic.DynamicReference) []string {
 	typeName := resourcetype.Referenced(ref.Service)
 	keys := []string{NameOf(s, typeName, ref.Name)}
 	m := secretARN().FindStringSubmatch(ref.Name)
@@ -163,7 +163,7 @@ func keysOf(s runlog.StackRef, ref intrinsic.DynamicReference) []string {
 		m = parameterARN().FindStringSubmatch(ref.Name)
 	}
 	if m != nil {
-		owner := runlog.StackRef{Region: m[1], Account: m[2]}
+		owner := addrs.StackRef{Region: m[1], Account: m[2]}
 		keys = append(keys, NameOf(owner, typeName, m[3]), NameOf(owner, typeName, m[4]))
 	}
 	return slices.Compact(keys)
@@ -257,7 +257,7 @@ type Written struct {
 }
 
 // NameOf returns a map key for a named value in the account and region of a stack.
-func NameOf(ref runlog.StackRef, typeName, name string) string {
+func NameOf(ref addrs.StackRef, typeName, name string) string {
 	return strings.Join([]string{ref.Account, partition.Region(ref.Region), typeName, name}, "|")
 }
 

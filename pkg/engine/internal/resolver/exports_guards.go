@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -97,7 +98,7 @@ func (g ExportGuard) Imported(ctx context.Context, req request.Request, s reques
 
 // importerID returns the ID of the stack that an importer of a producer is, or is nested in. It returns "" if that is none of these stacks.
 func importerID(stacks []request.Stack, producer request.Stack, i state.Importer) string {
-	return Reader{Stack: runlog.StackRef{Account: producer.Account, Region: i.Region, Name: i.Stack}}.idAmong(stacks)
+	return Reader{Stack: addrs.StackRef{Account: producer.Account, Region: i.Region, Name: i.Stack}}.idAmong(stacks)
 }
 
 func removedExports(outputs diff.OutputSet) []string {
@@ -238,7 +239,7 @@ func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []req
 		}
 		diags = append(diags, warnUnread(s, unread)...)
 		outputs := map[string][]string{}
-		stacks := map[string]runlog.StackRef{}
+		stacks := map[string]addrs.StackRef{}
 		for _, r := range readers {
 			output, weak := crossstack.ParseOutput(r.Name)
 			switch {
@@ -280,7 +281,7 @@ func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
 }
 
 // dataOf says which data a reader has, for a message that advises destroying it.
-func (g ExportGuard) dataOf(ctx context.Context, stack runlog.StackRef) string {
+func (g ExportGuard) dataOf(ctx context.Context, stack addrs.StackRef) string {
 	stack.Name = state.OutermostStack(stack.Name)
 	return stackgroup.ReadData(ctx, g.States, stack).SentenceOn("Stack " + stack.Name)
 }

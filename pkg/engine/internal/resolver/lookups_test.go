@@ -5,14 +5,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 func TestARedactedOutputIsNotRead(t *testing.T) {
 	f := FactSet{Imports: map[string]any{"a": "x", "b": secret.Mask}, StackOutputs: map[string]any{"c": secret.Mask, "d": "has *** in it"}}
 	var got []string
-	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", runlog.StackRef{}, nil, &f)
+	diags, err := Gatherer{}.fetchSecrets(t.Context(), "run", addrs.StackRef{}, nil, &f)
 	if err != nil {
 		t.Fatal(err)
 	}

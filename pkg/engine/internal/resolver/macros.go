@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // MacroRunner has CloudFormation expand the macros of a template, by creating a change set for a transient stack.
@@ -53,9 +53,9 @@ type MacroService interface {
 // attempt is stored as slipway/runs/{root}/macros/{inputs}/{n}.json. It describes one attempt to expand a template, and has the stack and
 // role that are needed to delete its transient stack.
 type attempt struct {
-	Handle macro.Handle    `json:"handle"`
-	Stack  runlog.StackRef `json:"stack"`
-	Role   *acting.Role    `json:"role,omitempty"`
+	Handle macro.Handle   `json:"handle"`
+	Stack  addrs.StackRef `json:"stack"`
+	Role   *acting.Role   `json:"role,omitempty"`
 }
 
 // result is stored as slipway/runs/{root}/macros/{inputs}/result.json. It has the key of the expanded template, or the reasons why the
@@ -75,7 +75,7 @@ func resultKey(root, inputs string) string {
 
 // MacroRunning is the error for stacks that can't be planned yet because their macros are running. The caller tries again after Wait.
 type MacroRunning struct {
-	Stacks []runlog.StackRef
+	Stacks []addrs.StackRef
 	Wait   time.Duration
 }
 

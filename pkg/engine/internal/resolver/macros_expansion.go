@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -149,7 +150,7 @@ func (x expansion) take(r *result, warnings diag.Diagnostics, err error) (string
 }
 
 func (x expansion) wait(p macro.Progress) error {
-	return &MacroRunning{Stacks: []runlog.StackRef{x.acting.Stack}, Wait: p.Wait}
+	return &MacroRunning{Stacks: []addrs.StackRef{x.acting.Stack}, Wait: p.Wait}
 }
 
 // result returns the stored result of the expansion, or nil if it has not ended.

@@ -10,17 +10,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Reader is a stack that may use an export or an output of another stack.
 type Reader struct {
 	// Stack may be a nested stack.
-	Stack runlog.StackRef
+	Stack addrs.StackRef
 	// Name is the name of the export, or the crossstack.OutputName of the output as its own stack knows it.
 	Name string
 	// withRole is true if the reference has a RoleArn.
@@ -31,7 +31,7 @@ type Reader struct {
 func (r Reader) Weak() bool { return crossstack.IsWeak(r.Name) }
 
 // Label names the reader in a message about a producer.
-func (r Reader) Label(producer runlog.StackRef) string {
+func (r Reader) Label(producer addrs.StackRef) string {
 	switch {
 	case r.Stack.Account != producer.Account:
 		return r.Stack.Name + " (" + r.Stack.Account + ", " + r.Stack.Region + ")"
@@ -53,11 +53,11 @@ func (r Reader) idAmong(stacks []request.Stack) string {
 }
 
 // OtherAccounts has the crossstack.Forecast.Readers of some outermost stacks.
-type OtherAccounts map[runlog.StackRef][]runlog.StackRef
+type OtherAccounts map[addrs.StackRef][]addrs.StackRef
 
 // readers lists the readers of a stack and of its nested stacks. It reads every state of the account, in all regions. Of other accounts it
 // reads only the given stacks. unread are the states that may hide a reader.
-func (g ExportGuard) readers(ctx context.Context, at runlog.StateAddress, others []runlog.StackRef) (readers []Reader, unread []state.Unread, _ error) {
+func (g ExportGuard) readers(ctx context.Context, at addrs.StateAddress, others []addrs.StackRef) (readers []Reader, unread []state.Unread, _ error) {
 	found, unread, err := g.States.Of(at).FindReaders(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -67,7 +67,7 @@ func (g ExportGuard) readers(ctx context.Context, at runlog.StateAddress, others
 		if r.Weak {
 			name = crossstack.OutputName(crossstack.Output{Stack: r.SourceStack, Region: at.Region, Name: r.Name})
 		}
-		readers = append(readers, Reader{Stack: runlog.StackRef{Account: at.Account, Region: r.Region, Name: r.Stack}, Name: name})
+		readers = append(readers, Reader{Stack: addrs.StackRef{Account: at.Account, Region: r.Region, Name: r.Stack}, Name: name})
 	}
 	for open := slices.Clone(others); len(open) > 0; open = open[1:] {
 		ref := open[0]
@@ -94,7 +94,7 @@ func (g ExportGuard) readers(ctx context.Context, at runlog.StateAddress, others
 	return readers, unread, nil
 }
 
-func (g ExportGuard) load(ctx context.Context, ref runlog.StackRef) (*workingstate.State, error) {
+func (g ExportGuard) load(ctx context.Context, ref addrs.StackRef) (*workingstate.State, error) {
 	files, err := g.States.Find(ctx, ref)
 	if err != nil {
 		return nil, err

@@ -11,13 +11,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // hasEarlierValue reports whether a reader may have another value than the current one.
-func (g ExportGuard) hasEarlierValue(ctx context.Context, producer runlog.StateAddress, r Reader) (bool, error) {
+func (g ExportGuard) hasEarlierValue(ctx context.Context, producer addrs.StateAddress, r Reader) (bool, error) {
 	current, err := g.currentValue(ctx, producer, r)
 	if state.IsNotFound(err) {
 		return true, nil
@@ -36,7 +36,7 @@ func (g ExportGuard) hasEarlierValue(ctx context.Context, producer runlog.StateA
 }
 
 // currentValue returns what a reader would get if it were deployed now. The error is state.ErrNotFound if there is no such value.
-func (g ExportGuard) currentValue(ctx context.Context, producer runlog.StateAddress, r Reader) (crossstack.Import, error) {
+func (g ExportGuard) currentValue(ctx context.Context, producer addrs.StateAddress, r Reader) (crossstack.Import, error) {
 	// The reader has the value under name, and the producer under key.
 	name := r.Name
 	key := r.Name

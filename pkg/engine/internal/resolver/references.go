@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -112,7 +112,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 		return err
 	}
 	f := r.facts
-	of := runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
+	of := addrs.StackRef{Account: account, Region: o.Region, Name: o.Stack}
 	r.earlier.want(outputEntry, outputKey(of, o.Output))
 	planned, together := lookUp[plannedOutput](r.earlier, outputEntry, outputKey(of, o.Output))
 	if planned.gone {
@@ -148,7 +148,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	return nil
 }
 
-func missingOutput(o intrinsic.StackOutput, of runlog.StackRef) diag.Diagnostic {
+func missingOutput(o intrinsic.StackOutput, of addrs.StackRef) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Code: "output_not_found", Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
 		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
@@ -156,7 +156,7 @@ func missingOutput(o intrinsic.StackOutput, of runlog.StackRef) diag.Diagnostic 
 }
 
 // currentOutput returns the value that an output has now.
-func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
+func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, of addrs.StackRef) (any, error) {
 	missing := missingOutput(o, of)
 	files, err := r.States.Find(ctx, of)
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -191,7 +191,7 @@ func crossAccountSecretError(o intrinsic.StackOutput) error {
 
 // anchored replaces the names in the dynamic references of a value from another region with ARNs. A plain name would be resolved in the
 // reader's region.
-func anchored(v any, region string, reader runlog.StackRef) any {
+func anchored(v any, region string, reader addrs.StackRef) any {
 	text, ok := v.(string)
 	if !ok || region == "" || partition.Region(region) == partition.Region(reader.Region) {
 		return v

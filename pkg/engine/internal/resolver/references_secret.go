@@ -9,13 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // fetchSecrets looks up the digests and values of the outputs that other stacks publish as "***". They are then treated like the values of
 // NoEcho parameters, under their intrinsic.Foreign names.
-func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader runlog.StackRef, earlier *EarlierStacks, f *FactSet) (diag.Diagnostics, error) {
+func (g Gatherer) fetchSecrets(ctx context.Context, root string, reader addrs.StackRef, earlier *EarlierStacks, f *FactSet) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	values := f.Foreign()
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -60,7 +60,7 @@ func (f FactSet) Foreign() map[string]any {
 
 // producer is an output in the state of another stack.
 type producer struct {
-	stack  runlog.StateAddress
+	stack  addrs.StateAddress
 	output string
 }
 
@@ -96,11 +96,11 @@ func (f FactSet) revealed(prefix string, published map[string]any) map[string]an
 // PlannedSecret is a secret output that an earlier stack of the deployment will publish.
 type PlannedSecret struct {
 	secrets.Output
-	By runlog.StackRef
+	By addrs.StackRef
 }
 
 // AddSecrets records the secret outputs of a planned stack. exports says which of them are exports.
-func (e *EarlierStacks) AddSecrets(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
+func (e *EarlierStacks) AddSecrets(by addrs.StackRef, outputs secrets.Outputs, exports map[string]bool) {
 	for name, o := range outputs {
 		e.put(secretEntry, secretKey(by, OutputName(by.Name, by.Region, name)), PlannedSecret{o, by})
 		if exports[name] {
@@ -110,12 +110,12 @@ func (e *EarlierStacks) AddSecrets(by runlog.StackRef, outputs secrets.Outputs, 
 }
 
 // Secret returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
-func (e *EarlierStacks) Secret(reader runlog.StackRef, name string) (PlannedSecret, bool) {
+func (e *EarlierStacks) Secret(reader addrs.StackRef, name string) (PlannedSecret, bool) {
 	return lookUp[PlannedSecret](e, secretEntry, secretKey(reader, name))
 }
 
 // secretKey adds the scope to an intrinsic.Foreign name. The name of an output has its region already.
-func secretKey(in runlog.StackRef, name string) string {
+func secretKey(in addrs.StackRef, name string) string {
 	if !strings.HasPrefix(name, intrinsic.ExportPrefix) {
 		in.Region = ""
 	}

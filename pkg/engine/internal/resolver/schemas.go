@@ -10,18 +10,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/resource/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/resource/typesource"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Schemas extends the embedded schemas for one plan or drift check of one stack, with those of its account's registry. It requests a type
 // only after a miss (see package schemacache), and only once. It is not safe for concurrent use.
 type Schemas struct {
 	lookups Lookups
-	stack   runlog.StackRef
+	stack   addrs.StackRef
 	// newerCDK is that of the request.
 	newerCDK string
 	// types receives the extended schemas.
@@ -38,7 +38,7 @@ type schemaRead struct {
 }
 
 // Schemas returns the Schemas of a stack. They add to types, which is the result of Gatherer.Types or an empty map.
-func (g Gatherer) Schemas(req request.Request, stack runlog.StackRef, types schema.Registered) *Schemas {
+func (g Gatherer) Schemas(req request.Request, stack addrs.StackRef, types schema.Registered) *Schemas {
 	return &Schemas{lookups: g.Lookups, stack: stack, newerCDK: req.NewerCDK, types: types, reads: map[string]schemaRead{}}
 }
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/resource/typesource"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -29,7 +29,7 @@ type RegionalTypes interface {
 
 // Types fetches the schemas that are not embedded in Slipway from the account's registry, with one request for each type. typeOf maps
 // logical IDs to types. A type that the account does not have either is left out, and the template's validation rejects it.
-func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {
+func (g Gatherer) Types(ctx context.Context, in addrs.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {
 	if g.Lookups.TypeSchemas == nil {
 		return nil, nil
 	}
@@ -56,7 +56,7 @@ func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[stri
 	return found, diags
 }
 
-func (g Gatherer) describe(ctx context.Context, in runlog.StackRef, name string) (*schema.Type, *diag.Diagnostic) {
+func (g Gatherer) describe(ctx context.Context, in addrs.StackRef, name string) (*schema.Type, *diag.Diagnostic) {
 	document, err := g.Lookups.TypeSchemas.TypeSchema(ctx, in.Account, in.Region, name)
 	if err != nil {
 		d := &diag.Diagnostic{

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -170,7 +171,7 @@ func (g Gatherer) likeRelatives(ctx context.Context, req request.Request, s requ
 		}
 	}
 	for _, name := range collections.SortUnique(names) {
-		files, err := g.States.Find(ctx, runlog.StackRef{Account: s.Account, Region: s.Region, Name: name})
+		files, err := g.States.Find(ctx, addrs.StackRef{Account: s.Account, Region: s.Region, Name: name})
 		if err != nil {
 			return zoneChoice{}, false, err
 		}

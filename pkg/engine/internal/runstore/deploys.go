@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -42,8 +43,8 @@ const maxPastDeploys = 100
 
 // NewPlannedDeploy describes a deploy of some stacks. Its ID has the time of its submission, by the caller's clock. If that clock is
 // ahead, the time of the admission counts instead, so that the deploy can't supersede those that follow it.
-func NewPlannedDeploy(h runlog.Header, stacks []runlog.StackRef) PlannedDeploy {
-	digests := collections.Map(stacks, func(s runlog.StackRef) string { return Digest(StackID(s))[:16] })
+func NewPlannedDeploy(h runlog.Header, stacks []addrs.StackRef) PlannedDeploy {
+	digests := collections.Map(stacks, func(s addrs.StackRef) string { return Digest(StackID(s))[:16] })
 	return PlannedDeploy{RunID: h.RunID, Submitted: min(h.RunID, state.DeploymentRunID(h.CreatedAt, 0)), Stacks: collections.SortUnique(digests)}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -11,7 +12,7 @@ import (
 func TestADeployPassesAnotherInTheLineOnlyIfAllClocksAgree(t *testing.T) {
 	deploy := func(submitted, admitted int64) PlannedDeploy {
 		h := runlog.Header{RunID: state.DeploymentRunID(time.Unix(submitted, 0), 1), CreatedAt: time.Unix(admitted, 0)}
-		return NewPlannedDeploy(h, []runlog.StackRef{{Name: "Shop"}})
+		return NewPlannedDeploy(h, []addrs.StackRef{{Name: "Shop"}})
 	}
 
 	for name, c := range map[string]struct {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -15,7 +16,7 @@ func minute(n int) time.Time { return time.Date(2027, 1, 1, 0, n, 0, 0, time.UTC
 
 func waitingDeploy(submitted, admitted int, stacks ...string) PlannedDeploy {
 	h := runlog.Header{RunID: state.DeploymentRunID(minute(submitted), 1), CreatedAt: minute(admitted)}
-	d := NewPlannedDeploy(h, collections.Map(stacks, func(name string) runlog.StackRef { return runlog.StackRef{Name: name} }))
+	d := NewPlannedDeploy(h, collections.Map(stacks, func(name string) addrs.StackRef { return addrs.StackRef{Name: name} }))
 	d.WaitsUntil = minute(10_000)
 	return d
 }

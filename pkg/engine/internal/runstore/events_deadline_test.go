@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -25,7 +26,7 @@ func TestAnExportOutlastsItsStepButNotItsDeadline(t *testing.T) {
 			}
 			h := runlog.Header{
 				RunID: state.DeploymentRunID(time.Now(), 1), Kind: runlog.KindStack, Result: runlog.ResultSucceeded,
-				Stack: runlog.StackRef{Name: "App", Region: "eu-west-1"},
+				Stack: addrs.StackRef{Name: "App", Region: "eu-west-1"},
 			}
 			step, end := context.WithTimeout(t.Context(), time.Minute)
 			w.Export(step, h, TerminalEvent(h))

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -58,7 +59,7 @@ func TestEventsAreConvertedToCdkdsFormat(t *testing.T) {
 		Counts                                           string
 	}
 	var got []word
-	for _, d := range cdkdEvents(runlog.Header{Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "App", Region: "eu-west-1"}}, events) {
+	for _, d := range cdkdEvents(runlog.Header{Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: "App", Region: "eu-west-1"}}, events) {
 		w := word{Type: d.EventType, Operation: d.Operation, Physical: d.PhysicalID, Reason: d.Reason, Result: d.Result, Took: d.DurationMs != nil}
 		if d.Error != nil {
 			w.Error = d.Error.Name + " " + d.Error.AWSErrorCode + " " + d.Error.Message
@@ -101,7 +102,7 @@ func TestABackgroundExportOutlastsItsStepButNotTheDeadline(t *testing.T) {
 				Log: log, States: stackstate.New(&state.Store{Objects: objects}, log), Logger: slog.New(slog.DiscardHandler),
 				Background: func(do func()) { export = do },
 			}
-			h := runlog.Header{RunID: "run", Kind: runlog.KindStack, Stack: runlog.StackRef{Name: "App", Region: "eu-west-1"}, Result: runlog.ResultSucceeded}
+			h := runlog.Header{RunID: "run", Kind: runlog.KindStack, Stack: addrs.StackRef{Name: "App", Region: "eu-west-1"}, Result: runlog.ResultSucceeded}
 			step, endStep := context.WithTimeout(t.Context(), time.Minute)
 			w.Export(step, h, TerminalEvent(h))
 			endStep()

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -22,7 +23,7 @@ func Digest(parts ...string) string {
 }
 
 // ChildRunID returns the ID of the run of one stack of a deployment.
-func ChildRunID(parent, stack string, ref runlog.StackRef) string {
+func ChildRunID(parent, stack string, ref addrs.StackRef) string {
 	stamp, _, _ := strings.Cut(parent, "-")
 	return stamp + "-" + Digest(parent, stack, ref.Account, ref.Region)[:8]
 }
@@ -55,4 +56,4 @@ func subject(h runlog.Header) string {
 }
 
 // StackID returns the string that identifies a stack across accounts and regions.
-func StackID(r runlog.StackRef) string { return r.String() }
+func StackID(r addrs.StackRef) string { return r.String() }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -13,7 +14,7 @@ import (
 var legalName = regexp.MustCompile(`^[A-Za-z0-9_-]{1,80}$`)
 
 func TestASuccessorHasANameOfItsOwn(t *testing.T) {
-	h := runlog.Header{RunID: "20261129T213124236Z-9d519276", Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: strings.Repeat("Stack~", 30)}}
+	h := runlog.Header{RunID: "20261129T213124236Z-9d519276", Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: strings.Repeat("Stack~", 30)}}
 	seen := map[string]bool{}
 	for n := range 50 {
 		for _, secret := range []string{"", "one", "another"} {

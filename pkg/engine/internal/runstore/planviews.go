@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // PlanViews is the view.json of a plan run. It has the plans that are shown to people, and the inputs of each.
@@ -26,13 +26,13 @@ type PlanViews struct {
 	// SecurityGroups has plan.StackView.SecurityGroups by StackID. Release 0.10.0 did not store it.
 	SecurityGroups map[string]map[string]string `json:"securityGroups,omitempty"`
 	// LeftOut are the stacks of the request that stay with CloudFormation.
-	LeftOut []runlog.StackRef `json:"leftOut,omitempty"`
+	LeftOut []addrs.StackRef `json:"leftOut,omitempty"`
 	// Live has crossstack.Forecast.Live of all stacks, for a deployment that does not read the values again.
 	Live map[string]crossstack.Live `json:"live,omitempty"`
 }
 
 // Stack returns what is stored about the plan of one stack.
-func (v PlanViews) Stack(ref runlog.StackRef) plancheck.Stack {
+func (v PlanViews) Stack(ref addrs.StackRef) plancheck.Stack {
 	id := StackID(ref)
 	s := plancheck.Stack{Ref: ref, Deletions: v.Deletions[id], Outside: v.Outside[id]}
 	if binding, stored := v.Bindings[id]; stored {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -14,7 +15,7 @@ func TestARunOwnsItsSuccessorsAndNoOtherExecution(t *testing.T) {
 	const id = "20261129T213124236Z-9d519276"
 	for _, l := range []Runs{{}, {Shared: true, Vault: vault}} {
 		for _, stack := range []string{"App", strings.Repeat("Stack~", 30)} {
-			h := l.WithExecutionName(runlog.Header{RunID: id, Root: id, Command: runlog.CommandDeploy, Kind: runlog.KindStack, Decision: 12, Stack: runlog.StackRef{Name: stack}})
+			h := l.WithExecutionName(runlog.Header{RunID: id, Root: id, Command: runlog.CommandDeploy, Kind: runlog.KindStack, Decision: 12, Stack: addrs.StackRef{Name: stack}})
 			successor := func(n int) string {
 				name, err := l.Successor(t.Context(), h, n)
 				if err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Failed is failed.{hash}.json in the folder of a deployment's run. It tells the runs of an outermost stack and of its nested stacks that
@@ -20,7 +19,7 @@ type Failed struct {
 }
 
 // FailedKey returns the key of the Failed document that concerns the run of a stack. root may be empty.
-func FailedKey(runID, root string, stack runlog.StackRef) string {
+func FailedKey(runID, root string, stack addrs.StackRef) string {
 	return layout.Failed.Key(cmp.Or(root, runID), Digest(StackID(addrs.Outermost(stack)))[:16])
 }
 

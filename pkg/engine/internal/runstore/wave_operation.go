@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -54,7 +55,7 @@ type OperationInput struct {
 	Account   string         `json:"account"`
 	Region    string         `json:"region"`
 	Stack     string         `json:"stack"`
-	// AccountPrefix is copied from the stack's runlog.StateAddress.
+	// AccountPrefix is copied from the stack's addrs.StateAddress.
 	AccountPrefix bool `json:"accountPrefix,omitempty"`
 	// StackID is passed on in provider.Request.
 	StackID string `json:"stackId,omitempty"`
@@ -243,8 +244,8 @@ func (in OperationInput) RestoresByVersion() bool {
 }
 
 // State returns the address of the state of the operation's stack.
-func (in OperationInput) State() runlog.StateAddress {
-	return runlog.StateAddress{StackRef: runlog.StackRef{Account: in.Account, Region: in.Region, Name: in.Stack}, AccountPrefix: in.AccountPrefix}
+func (in OperationInput) State() addrs.StateAddress {
+	return addrs.StateAddress{StackRef: addrs.StackRef{Account: in.Account, Region: in.Region, Name: in.Stack}, AccountPrefix: in.AccountPrefix}
 }
 
 // Acting returns the context for the operation's calls to AWS. InputOf reads the input from it.

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -54,7 +55,7 @@ func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]
 
 // dropNested deletes the rollback journals of a stack's nested stacks, at every depth. Nested stacks have journals only if their parent has
 // one.
-func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
+func (c Closer) dropNested(ctx context.Context, ref addrs.StateAddress, rec *state.Record) error {
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		if !resourcetype.IsStack(rec.Resources[id].ResourceType) {
 			continue
@@ -85,7 +86,7 @@ func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *st
 }
 
 // retireNested is like retireJournal, for the journal of one nested stack.
-func (c Closer) retireNested(ctx context.Context, at runlog.StateAddress, etag string) error {
+func (c Closer) retireNested(ctx context.Context, at addrs.StateAddress, etag string) error {
 	files := c.Files.Nested(at)
 	ws, err := workingstate.Load(ctx, files.Files)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -54,7 +55,7 @@ func ReportStale(h *runlog.Header, file planner.File, ops map[string]runlog.Op, 
 	return nil
 }
 
-func unsentWarning(stack runlog.StackRef, id, label string, r *state.Resource, why runlog.Unsent) diag.Diagnostic {
+func unsentWarning(stack addrs.StackRef, id, label string, r *state.Resource, why runlog.Unsent) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: "not_written_again", Stack: stack.Name, LogicalID: id,
 		Summary: label + " refers to a recreated resource, and was not written again", Detail: why.Reason,

@@ -122,7 +122,7 @@ func whatGoesOn(failed, spreading bool) string {
 }
 
 // waysOut returns the commands that go forward and back. revertible is true if the rollback journal has changes.
-func waysOut(stack runlog.StackRef, failed, revertible bool) string {
+func waysOut(stack addrs.StackRef, failed, revertible bool) string {
 	deploy := "`slipway deploy " + addrs.InCommand(stack) + "`"
 	forward := "To go forward, run " + deploy + ", with the same app or a corrected one."
 	if failed {
@@ -136,7 +136,7 @@ func waysOut(stack runlog.StackRef, failed, revertible bool) string {
 }
 
 // adviseRecreation returns the warning for a resource whose create a later deploy has awaited in vain.
-func adviseRecreation(stack runlog.StackRef, logicalID string) diag.Diagnostic {
+func adviseRecreation(stack addrs.StackRef, logicalID string) diag.Diagnostic {
 	command := "`slipway deploy " + addrs.InCommand(addrs.Outermost(stack)) + " --recreate " + planner.ResourceAddress(stack.Name, logicalID) + "`"
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.Unfinished, Stack: stack.Name, LogicalID: logicalID,

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -57,7 +58,7 @@ func Identify(ctx context.Context, states stackstate.Bucket, req request.Request
 
 // nearest returns the IDs of the stacks that a dependency's name refers to. It prefers the stack in the same account and region as from,
 // then those in the same account, and then takes all with that name. A name that matches no stack is returned unchanged.
-func nearest(name string, named []*request.Stack, from runlog.StackRef) []string {
+func nearest(name string, named []*request.Stack, from addrs.StackRef) []string {
 	for _, near := range []func(*request.Stack) bool{
 		func(s *request.Stack) bool { return s.Account == from.Account && s.Region == from.Region },
 		func(s *request.Stack) bool { return s.Account == from.Account },

@@ -6,11 +6,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // CleanupRun returns the ID of the run that does the deferred cleanup of a stack. root is request.Request.SaltedRoot.
-func CleanupRun(root string, stack runlog.StackRef) string {
+func CleanupRun(root string, stack addrs.StackRef) string {
 	return runstore.ChildRunID(root, stack.Name+plan.OldSuffix, stack)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -15,9 +16,9 @@ import (
 //
 // A deploy with a limit of one stack also takes all stacks in the order of the request, as cdk does. Otherwise a stack would overtake
 // those that have fewer dependents, or whose assets are still being published.
-func TakeTurns(p plan.Plan, req request.Request, groups [][]runlog.StackRef) {
-	own := func(s runlog.StackRef) string { return runstore.ChildRunID(req.SaltedRoot(), s.Name, s) }
-	cleanup := func(s runlog.StackRef) string { return CleanupRun(req.SaltedRoot(), s) }
+func TakeTurns(p plan.Plan, req request.Request, groups [][]addrs.StackRef) {
+	own := func(s addrs.StackRef) string { return runstore.ChildRunID(req.SaltedRoot(), s.Name, s) }
+	cleanup := func(s addrs.StackRef) string { return CleanupRun(req.SaltedRoot(), s) }
 	var lines [][]string
 	for _, stacks := range groups {
 		lines = append(lines, slices.Concat(collections.Map(stacks, own), collections.Map(stacks, cleanup)))

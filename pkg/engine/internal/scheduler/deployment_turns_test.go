@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -22,9 +23,9 @@ func TestTurnsOrderEveryTwoRunsOfAGroupWithoutACycle(t *testing.T) {
 		rank := rng.Perm(stacks) // A stack may depend on a later one.
 		children := map[string]string{}
 		cleanups := map[string][]string{}
-		groups := make([][]runlog.StackRef, 2)
+		groups := make([][]addrs.StackRef, 2)
 		for i := range stacks {
-			s := request.Stack{StackRef: runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: fmt.Sprint("S", i)}}
+			s := request.Stack{StackRef: addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: fmt.Sprint("S", i)}}
 			s.Part.Pruned = deploys && rank[i] == stacks-1
 			for k := range stacks {
 				switch {
@@ -52,7 +53,7 @@ func TestTurnsOrderEveryTwoRunsOfAGroupWithoutACycle(t *testing.T) {
 }
 
 // wantOneAfterAnother checks that of any two runs of some stacks, exactly one waits for the other.
-func wantOneAfterAnother(t *testing.T, seed uint64, p plan.Plan, stacks []runlog.StackRef) {
+func wantOneAfterAnother(t *testing.T, seed uint64, p plan.Plan, stacks []addrs.StackRef) {
 	t.Helper()
 	var ids []string
 	for _, s := range stacks {

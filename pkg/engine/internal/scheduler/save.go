@@ -138,7 +138,7 @@ func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State,
 			return fmt.Errorf("reverting a part of the state of stack %s: %w", h.Stack.Name, err)
 		}
 		ws.Persisted = ws.Record
-		ws.Record = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
+		ws.Record = workingstate.CopyRecord(ws.Persisted, addrs.StackRef{})
 	}
 	if !fenced {
 		return nil
@@ -182,7 +182,7 @@ func (w StateWriter) ApplyResults(ctx context.Context, h *runlog.Header, file pl
 }
 
 // conflictWarning returns the warning for a resource whose entry in the state another tool changed during the run.
-func conflictWarning(stack runlog.StackRef, id string) diag.Diagnostic {
+func conflictWarning(stack addrs.StackRef, id string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "state_conflict", Stack: stack.Name, LogicalID: id,
 		Summary: "the state of " + id + " was changed by another tool during the run",

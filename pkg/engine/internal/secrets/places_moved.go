@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // ForStack returns a copy that compares this template's places with the digests of another stack, from which a resource is moved. A digest
 // includes the name of its stack, so it can only be recomputed for the parameters whose values this run has.
-func (pl *Places) ForStack(ctx context.Context, other runlog.StackRef, masked map[string]string) (*Places, error) {
+func (pl *Places) ForStack(ctx context.Context, other addrs.StackRef, masked map[string]string) (*Places, error) {
 	as := *pl
 	as.Masked = masked
 	if other == pl.Stack.StackRef {

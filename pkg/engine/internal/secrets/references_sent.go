@@ -9,9 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // sentField has keyed digests of the secrets that a resource was sent, by the path of the dynamic reference. The digest of "" shows
@@ -28,7 +28,7 @@ func (vault Vault) sentDigests(ctx context.Context, in runstore.OperationInput, 
 	digests := map[string]string{}
 	for path, value := range digested {
 		// The digest does not include the stack's name, so that it stays valid when the resource moves.
-		digest, err := vault.digest(ctx, runlog.StackRef{Account: in.Account, Region: in.Region}, physicalID+path, value)
+		digest, err := vault.digest(ctx, addrs.StackRef{Account: in.Account, Region: in.Region}, physicalID+path, value)
 		if err != nil {
 			return nil, fmt.Errorf("digesting the secrets of %s in stack %s: %w", in.Operation.LogicalID, in.Stack, err)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -77,7 +77,7 @@ func (r Relay) Publish(ctx context.Context, root string, ws *workingstate.State,
 
 // Read returns the wanted outputs of a stack, with their values if the deployment's vault has them. It leaves out the outputs that have no
 // digest.
-func (r Relay) Read(ctx context.Context, root string, from runlog.StateAddress, wanted ...string) (Outputs, error) {
+func (r Relay) Read(ctx context.Context, root string, from addrs.StateAddress, wanted ...string) (Outputs, error) {
 	outputs := Outputs{}
 	if r.Vault == nil || len(wanted) == 0 {
 		return outputs, nil

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -26,12 +26,12 @@ import (
 const sealedPath = "@"
 
 // sealedContext binds encrypted attributes to their stack.
-func sealedContext(s runlog.StackRef) string {
+func sealedContext(s addrs.StackRef) string {
 	return strings.Join([]string{"attributes", s.Account, s.Region, s.Name}, "/")
 }
 
 // sealAttributes encrypts attributes for the sidecar.
-func (vault Vault) sealAttributes(ctx context.Context, s runlog.StackRef, attributes map[string]any) (string, error) {
+func (vault Vault) sealAttributes(ctx context.Context, s addrs.StackRef, attributes map[string]any) (string, error) {
 	plain, err := format.Marshal(attributes)
 	if err != nil {
 		return "", err
@@ -41,7 +41,7 @@ func (vault Vault) sealAttributes(ctx context.Context, s runlog.StackRef, attrib
 }
 
 // openAttributes decrypts the result of sealAttributes. It returns secret.ErrSealed if that is damaged or belongs to another key.
-func (vault Vault) openAttributes(ctx context.Context, s runlog.StackRef, stored string) (map[string]any, error) {
+func (vault Vault) openAttributes(ctx context.Context, s addrs.StackRef, stored string) (map[string]any, error) {
 	encrypted, err := base64.StdEncoding.DecodeString(stored)
 	if err != nil || vault.Vault == nil {
 		return nil, secret.ErrSealed
@@ -172,7 +172,7 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 
 // Resealed returns the encrypted attributes of a resource that moves into this stack, as an entry of its digests. masked has the digests of
 // the stack that it comes from. The result is nil if there are no attributes, or if they can't be decrypted.
-func (pl *Places) Resealed(ctx context.Context, from runlog.StackRef, masked map[string]string, id string) (map[string]string, error) {
+func (pl *Places) Resealed(ctx context.Context, from addrs.StackRef, masked map[string]string, id string) (map[string]string, error) {
 	stored := SealedAttributes(masked, id)
 	if stored == "" {
 		return nil, nil

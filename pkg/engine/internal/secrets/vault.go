@@ -12,8 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -35,7 +35,7 @@ var ErrNoVault = diag.Diagnostics{{
 
 // Digest returns a keyed digest of a value. It includes the stack and the label what, so equal values in different places have different
 // digests.
-func (vault Vault) Digest(ctx context.Context, s runlog.StackRef, what string, v any) (string, error) {
+func (vault Vault) Digest(ctx context.Context, s addrs.StackRef, what string, v any) (string, error) {
 	digest, err := vault.digest(ctx, s, what, v)
 	if errors.Is(err, secret.ErrKeyDenied) {
 		return NoDigest, nil
@@ -46,7 +46,7 @@ func (vault Vault) Digest(ctx context.Context, s runlog.StackRef, what string, v
 	return digest, nil
 }
 
-func (vault Vault) digest(ctx context.Context, s runlog.StackRef, what string, v any) (string, error) {
+func (vault Vault) digest(ctx context.Context, s addrs.StackRef, what string, v any) (string, error) {
 	body, err := format.Marshal(v)
 	if err != nil {
 		return "", err
@@ -101,7 +101,7 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 // drops the observed properties. It returns the ID of the vault entry, and the attributes' digests by path. For a custom resource,
 // the digests include the sealed attributes.
 func (vault Vault) ConcealAttributes(ctx context.Context, input runstore.OperationInput, p *provider.Progress) (entryID string, digests map[string]string, err error) {
-	ref := runlog.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
+	ref := addrs.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}
 	digests = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(p.Attributes)) {
 		path := AttributePath(name)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -56,7 +57,7 @@ type driftCheck struct {
 	began       time.Time
 	attachments observer.Attachments
 	// ignoredTags has the patterns that apply to each stack.
-	ignoredTags map[runlog.StackRef][]string
+	ignoredTags map[addrs.StackRef][]string
 }
 
 // Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package pkg/plan/drift decides what counts as
@@ -89,8 +90,8 @@ func Drift(ctx context.Context, s *Session) error {
 
 // ignoredTagsOf returns the saved list of each stack, together with the lists of the stacks around it. A parent must precede its nested
 // stacks.
-func ignoredTagsOf(stacks []*Stack) map[runlog.StackRef][]string {
-	all := map[runlog.StackRef][]string{}
+func ignoredTagsOf(stacks []*Stack) map[addrs.StackRef][]string {
+	all := map[addrs.StackRef][]string{}
 	for _, st := range stacks {
 		all[st.StackRef] = slices.Concat(all[st.StackRef], st.Working.IgnoredTags())
 		for id, r := range st.Working.Record.Resources {

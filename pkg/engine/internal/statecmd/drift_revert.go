@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -52,7 +53,7 @@ func (c *driftCheck) revertAll(ctx context.Context) error {
 			continue
 		}
 		of := &c.driftProgress.Report.Stacks[r.Stack]
-		st, err := c.Stack(ctx, runlog.StackRef{Account: of.Account, Region: of.Region, Name: of.Stack})
+		st, err := c.Stack(ctx, addrs.StackRef{Account: of.Account, Region: of.Region, Name: of.Stack})
 		if err != nil {
 			return err
 		}

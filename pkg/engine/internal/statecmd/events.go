@@ -11,20 +11,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // stackRun is the child run of a stack that a task has changed or emitted events for. It makes the task appear among the stack's deploys.
 // The child run has no execution of its own, so the task closes it.
 type stackRun struct {
-	Stack  runlog.StateAddress `json:"stack"`
-	Counts runlog.Counts       `json:"counts"`
+	Stack  addrs.StateAddress `json:"stack"`
+	Counts runlog.Counts      `json:"counts"`
 	// Changed is true if the task has changed the state, in which case the run is also added to cdkd's history. That history is short, and
 	// read-only runs would push deploys out of it.
 	Changed bool `json:"changed,omitempty"`
 }
 
-func (s *Session) headerOf(ref runlog.StateAddress) runlog.Header {
+func (s *Session) headerOf(ref addrs.StateAddress) runlog.Header {
 	root := s.header
 	return runlog.Header{
 		RunID: runstore.ChildRunID(root.RunID+s.Request.Salt, ref.Name, ref.StackRef), Kind: runlog.KindStack, Command: root.Command, Stack: ref.StackRef, AccountPrefix: ref.AccountPrefix,

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -25,12 +26,12 @@ func (s *Session) lockAll(ctx context.Context) error {
 	for _, stack := range s.Request.Stacks {
 		refs = append(refs, stack.State())
 	}
-	slices.SortFunc(refs, func(a, b runlog.StateAddress) int { return cmp.Compare(a.String(), b.String()) })
+	slices.SortFunc(refs, func(a, b addrs.StateAddress) int { return cmp.Compare(a.String(), b.String()) })
 	return s.lock(ctx, slices.Compact(refs)...)
 }
 
 // lock records locks in the task file, and then acquires them. A dry run acquires none.
-func (s *Session) lock(ctx context.Context, refs ...runlog.StateAddress) error {
+func (s *Session) lock(ctx context.Context, refs ...addrs.StateAddress) error {
 	if s.DryRun {
 		return s.waitUntilFree(ctx, refs)
 	}
@@ -53,7 +54,7 @@ func (s *Session) lock(ctx context.Context, refs ...runlog.StateAddress) error {
 	return nil
 }
 
-func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
+func (s *Session) acquire(ctx context.Context, ref addrs.StateAddress) error {
 	if slices.Contains(s.file.Held, ref) {
 		return s.renew(ctx, ref)
 	}
@@ -100,7 +101,7 @@ func (s *Session) lockWait() time.Duration {
 }
 
 // waitUntilFree makes a dry run wait for the locks of other runs, for as long as a real run would wait.
-func (s *Session) waitUntilFree(ctx context.Context, refs []runlog.StateAddress) error {
+func (s *Session) waitUntilFree(ctx context.Context, refs []addrs.StateAddress) error {
 	for _, ref := range refs {
 		if s.age() < s.lockWait() && !s.runner.Locker.Free(ctx, lock.Run{Stack: ref}) {
 			return s.pause(ctx, 0)
@@ -119,7 +120,7 @@ func (s *Session) pause(ctx context.Context, seconds int) error {
 }
 
 // renew extends a lock that the run holds. It returns an error if the lock was lost.
-func (s *Session) renew(ctx context.Context, ref runlog.StateAddress) error {
+func (s *Session) renew(ctx context.Context, ref addrs.StateAddress) error {
 	held, err := s.Planner.States.Of(ref).Attach(ctx, s.header.Owner)
 	if err != nil {
 		return err
@@ -136,7 +137,7 @@ func (r Runner) Unlock(ctx context.Context, h runlog.Header) error {
 	return r.release(ctx, h, f.Locks)
 }
 
-func (r Runner) release(ctx context.Context, h runlog.Header, refs []runlog.StateAddress) error {
+func (r Runner) release(ctx context.Context, h runlog.Header, refs []addrs.StateAddress) error {
 	if err := r.Mover.Finish(ctx, h); err != nil {
 		return err
 	}
@@ -159,7 +160,7 @@ func (st *Stack) Writer(ctx context.Context) (stackstate.Writer, error) {
 
 // pendingWriter returns the writer for a change that the task file has recorded. Such a change has to be completed, so a lock that was
 // removed by force is taken again.
-func (s *Session) pendingWriter(ctx context.Context, at runlog.StateAddress) (stackstate.Writer, error) {
+func (s *Session) pendingWriter(ctx context.Context, at addrs.StateAddress) (stackstate.Writer, error) {
 	files := s.Planner.States.Of(at)
 	w, err := s.Planner.Runs.Writer(ctx, files, s.header)
 	if !errors.Is(err, state.ErrLockLost) {

@@ -8,15 +8,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Moved is a resource that a command moves.
 type Moved struct {
 	// Place has the account and the region.
-	Place runlog.StackRef
+	Place addrs.StackRef
 	// Earlier has the resource's address before the move, and any others that an older commit may give it.
 	Earlier []moves.Address
 	To      moves.Resource
@@ -29,12 +29,12 @@ func (s *Session) RecordMoves(ctx context.Context, list []Moved) error {
 	if s.DryRun {
 		return nil
 	}
-	arrived := map[runlog.StackRef][]moves.Resource{}
-	left := map[runlog.StackRef][]moves.Applied{}
-	var stacks []runlog.StackRef
+	arrived := map[addrs.StackRef][]moves.Resource{}
+	left := map[addrs.StackRef][]moves.Applied{}
+	var stacks []addrs.StackRef
 	for _, m := range list {
-		outermost := func(stack string) runlog.StackRef {
-			ref := runlog.StackRef{Account: m.Place.Account, Region: m.Place.Region, Name: state.OutermostStack(stack)}
+		outermost := func(stack string) addrs.StackRef {
+			ref := addrs.StackRef{Account: m.Place.Account, Region: m.Place.Region, Name: state.OutermostStack(stack)}
 			stacks = append(stacks, ref)
 			return ref
 		}

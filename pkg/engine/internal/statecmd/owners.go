@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // OwnersLock is the address of the lock that all stacks of a bucket share. Its name is not a valid stack name.
-var OwnersLock = runlog.StateAddress{StackRef: runlog.StackRef{Name: layout.OwnersStack, Region: layout.OwnersRegion}}
+var OwnersLock = addrs.StateAddress{StackRef: addrs.StackRef{Name: layout.OwnersStack, Region: layout.OwnersRegion}}
 
 // OwnersLockWait is the extra time that every run waits for that lock. It is longer than a turn takes.
 const OwnersLockWait = 5 * time.Minute
@@ -41,7 +41,7 @@ func (s *Session) unlockOwners(ctx context.Context) error {
 		return err
 	}
 	// The task file is written first, so that a duplicate of this turn, which relies on the lock, can no longer save.
-	f.Held = slices.DeleteFunc(f.Held, func(ref runlog.StateAddress) bool { return ref == OwnersLock })
+	f.Held = slices.DeleteFunc(f.Held, func(ref addrs.StateAddress) bool { return ref == OwnersLock })
 	f.Saves++
 	if err := f.write(ctx, s.Planner.Objects); err != nil {
 		return err

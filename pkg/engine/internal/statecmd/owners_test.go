@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -125,7 +126,7 @@ func TestADeployOwnsTheResourcesThatItHasNotSavedYet(t *testing.T) {
 			w := newWorld(t)
 			w.alive = true
 			_, err := w.engine.Log.CreateRun(t.Context(), runlog.Header{
-				RunID: "first", Kind: runlog.KindStack, Status: runlog.StatusOpen, Stack: runlog.StackRef{Account: "1", Region: region, Name: "New"},
+				RunID: "first", Kind: runlog.KindStack, Status: runlog.StatusOpen, Stack: addrs.StackRef{Account: "1", Region: region, Name: "New"},
 			})
 			w.must(err)
 			op.OpID, op.LogicalID, op.Action, op.Type = "Theirs", "Theirs", "create", "AWS::Logs::LogGroup"

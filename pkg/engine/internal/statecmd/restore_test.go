@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -99,7 +100,7 @@ func (w *versionedWorld) start(command runlog.Command, input any, dryRun bool) s
 	h, err := w.engine.Submit(w.Context(), request.Request{
 		RunID: run.NewRunID(now), Version: request.Version, Command: command, Region: region, CreatedAt: now,
 		Options: request.Options{Task: &request.Task{Input: raw, DryRun: dryRun}, Force: w.force},
-		Stacks:  []request.Stack{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: "App"}}},
+		Stacks:  []request.Stack{{StackRef: addrs.StackRef{Account: "1", Region: region, Name: "App"}}},
 	})
 	w.must(err)
 	return h.RunID

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -268,7 +269,7 @@ func (s *Session) end(ctx context.Context) error {
 	}
 	s.header.Diagnostics = s.file.Diagnostics
 	if unreleased != nil {
-		s.header.Diagnostics = append(slices.Clip(s.header.Diagnostics), stackstate.LockNotReleased(runlog.StackRef{}, unreleased))
+		s.header.Diagnostics = append(slices.Clip(s.header.Diagnostics), stackstate.LockNotReleased(addrs.StackRef{}, unreleased))
 	}
 	_, err := s.runner.Close(ctx, s.header, s.file.Result)
 	return err

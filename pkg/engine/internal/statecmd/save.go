@@ -22,7 +22,7 @@ import (
 
 // change is a pending write or removal of one stack's state files.
 type change struct {
-	Stack runlog.StateAddress `json:"stack"`
+	Stack addrs.StateAddress `json:"stack"`
 	// From is the ETag of the state that the change is based on.
 	From string `json:"from,omitempty"`
 	// Record is the new state, or nil if the files are to be removed.

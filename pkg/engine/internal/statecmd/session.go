@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -131,7 +132,7 @@ func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
 
 // Stack opens a stack of the request, or a stack that is nested in one. It refuses other stacks, because the run was not admitted for them.
 // An empty account or region matches any.
-func (s *Session) Stack(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
+func (s *Session) Stack(ctx context.Context, ref addrs.StackRef) (*Stack, error) {
 	st, err := s.StackEvenIfDamaged(ctx, ref)
 	if err != nil {
 		return nil, err
@@ -143,7 +144,7 @@ func (s *Session) Stack(ctx context.Context, ref runlog.StackRef) (*Stack, error
 var nestedSuffix = lazy.Regexp(`^(~[A-Za-z0-9]+)*$`)
 
 // StackEvenIfDamaged is like Stack, but a damaged state is not an error. The caller finds it in Stack.Damage.
-func (s *Session) StackEvenIfDamaged(ctx context.Context, ref runlog.StackRef) (*Stack, error) {
+func (s *Session) StackEvenIfDamaged(ctx context.Context, ref addrs.StackRef) (*Stack, error) {
 	name := ref.Name
 	at := slices.IndexFunc(s.Request.Stacks, func(requested request.Stack) bool {
 		inner, within := strings.CutPrefix(name, requested.Name)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -44,7 +45,7 @@ type Stack struct {
 func (st *Stack) Files() stackstate.Files { return st.session.Planner.States.Of(st.State()) }
 
 // NestedRef returns the identity of the nested stack with the given logical ID.
-func (st *Stack) NestedRef(logicalID string) runlog.StackRef {
+func (st *Stack) NestedRef(logicalID string) addrs.StackRef {
 	return nested.RefOf(st.StackRef, logicalID)
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // Pull reports a stack's state exactly as it is stored.
@@ -28,5 +28,5 @@ func open(ctx context.Context, s *Session, in any, name *string) (*Stack, error)
 	if err := s.Input(in); err != nil {
 		return nil, err
 	}
-	return s.StackEvenIfDamaged(ctx, runlog.StackRef{Name: *name})
+	return s.StackEvenIfDamaged(ctx, addrs.StackRef{Name: *name})
 }

@@ -14,12 +14,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Push replaces a stack's state. The current state may be damaged or deleted.
@@ -72,7 +72,7 @@ func fieldError(id, field, summary, next string) diag.Diagnostic {
 }
 
 // validateState returns the errors that make a state invalid for the stack, even with --force.
-func validateState(rec *state.Record, ref runlog.StackRef) (problems diag.Diagnostics) {
+func validateState(rec *state.Record, ref addrs.StackRef) (problems diag.Diagnostics) {
 	const next = "Correct the file."
 	if rec.StackName != ref.Name {
 		problems = append(problems, fieldError("", "stackName", fmt.Sprintf("the state is that of stack %q", rec.StackName), "Push it to that stack."))

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 type removal struct {
@@ -46,7 +45,7 @@ func Remove(ctx context.Context, s *Session) error {
 func (r *removal) stack(ctx context.Context, st *Stack) error {
 	if !r.Request.Options.Force {
 		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
-			parent := runlog.StackRef{Account: st.Account, Region: st.Region, Name: st.Name[:i]}
+			parent := addrs.StackRef{Account: st.Account, Region: st.Region, Name: st.Name[:i]}
 			return st.Refusal("stack_is_nested", "", "stack "+st.Name+" is a resource of another one",
 				"Run "+tasks.RemoveCommand(parent, st.Name[i+1:])+", or pass --force.")
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -102,7 +103,7 @@ func (w *world) submitFor(stack, templateKey string, command runlog.Command, ask
 	now := w.engine.Clock.Now()
 	h, err := w.engine.Submit(w.Context(), request.Request{
 		RunID: run.NewRunID(now), Version: request.Version, Command: command, Region: region, CreatedAt: now, Options: request.Options{Task: &asked, WaitForLock: patience},
-		Stacks: []request.Stack{{StackRef: runlog.StackRef{Account: "1", Region: region, Name: stack}, TemplateKey: templateKey}},
+		Stacks: []request.Stack{{StackRef: addrs.StackRef{Account: "1", Region: region, Name: stack}, TemplateKey: templateKey}},
 	})
 	w.must(err)
 	return h.RunID
@@ -310,7 +311,7 @@ func TestALongTaskContinuesInAnotherTurnUnlessItIsCancelled(t *testing.T) {
 		_, err := w.plan(run.ActionOpen, id)
 		w.must(err)
 		if cancelled {
-			w.must(w.engine.Cancel(t.Context(), runstore.ChildRunID(id, "Web", runlog.StackRef{Account: "1", Region: region}), "ann"))
+			w.must(w.engine.Cancel(t.Context(), runstore.ChildRunID(id, "Web", addrs.StackRef{Account: "1", Region: region}), "ann"))
 		}
 		w.must(w.carry(id))
 		if h := w.header(id); w.count(accepted) != want || h.Counts.Updated != want || (h.Result == runlog.ResultFailed) != cancelled {

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -15,8 +16,8 @@ import (
 // taskFile is the content of slipway/runs/{id}/task.json, which records the progress of a task.
 type taskFile struct {
 	// Locks lists the stacks whose locks the run may hold. Held lists those that it has acquired.
-	Locks []runlog.StateAddress `json:"locks,omitempty"`
-	Held  []runlog.StateAddress `json:"held,omitempty"`
+	Locks []addrs.StateAddress `json:"locks,omitempty"`
+	Held  []addrs.StateAddress `json:"held,omitempty"`
 	// Saves counts the saves. Changes and Events are what the last save still has to write.
 	Saves     int            `json:"saves,omitempty"`
 	Changes   []change       `json:"changes,omitempty"`

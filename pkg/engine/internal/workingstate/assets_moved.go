@@ -5,8 +5,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // movedAssetsKey is the key in state.Generation.Extra that has the assets of the resources that have moved in from other stacks. The
@@ -14,8 +14,8 @@ import (
 const movedAssetsKey = "movedAssets"
 
 // MovedAssets returns the outermost stack that each asset has moved in from, by its object key or image tag.
-func MovedAssets(gen state.Generation) map[string]runlog.StackRef {
-	var from map[string]runlog.StackRef
+func MovedAssets(gen state.Generation) map[string]addrs.StackRef {
+	var from map[string]addrs.StackRef
 	if json.Unmarshal(gen.Extra[movedAssetsKey], &from) != nil {
 		return nil
 	}
@@ -23,7 +23,7 @@ func MovedAssets(gen state.Generation) map[string]runlog.StackRef {
 }
 
 // WithMovedAssets adds the assets of a resource that has moved in from another outermost stack.
-func WithMovedAssets(gen state.Generation, names []string, source runlog.StackRef) (state.Generation, error) {
+func WithMovedAssets(gen state.Generation, names []string, source addrs.StackRef) (state.Generation, error) {
 	from := collections.Merge(MovedAssets(gen))
 	for _, name := range names {
 		from[name] = source

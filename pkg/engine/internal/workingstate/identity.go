@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -89,7 +89,7 @@ func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
 
 // Identify returns the identity of a stack. If rec is nil it generates a new one, unless an interrupted first deploy has left an instance
 // ID. wanted is the format version for a new stack, or 0 for the default.
-func (f IdentityFinder) Identify(ctx context.Context, ref runlog.StateAddress, rec *state.Record, wanted int) (Identity, error) {
+func (f IdentityFinder) Identify(ctx context.Context, ref addrs.StateAddress, rec *state.Record, wanted int) (Identity, error) {
 	if rec != nil {
 		return Identity{Version: rec.Version, Instance: rec.StackInstanceID, StackID: rec.StackIDFromInstance, Signals: rec.SignalReceiver}, nil
 	}
@@ -133,7 +133,7 @@ const (
 const controlPlanePrefix = "SlipwayControlPlane"
 
 // HasBalancedNames returns Identity.BalancedNames. The policies of a control plane name its own resources by the earlier rule.
-func (f IdentityFinder) HasBalancedNames(ctx context.Context, at runlog.StateAddress, ws *State) (bool, error) {
+func (f IdentityFinder) HasBalancedNames(ctx context.Context, at addrs.StateAddress, ws *State) (bool, error) {
 	root := state.OutermostStack(at.Name)
 	if ws.Persisted == nil && root != at.Name {
 		at.Name = root
@@ -152,7 +152,7 @@ func (ws *State) BalancedNames() bool {
 
 // getsTwoPartNames returns Identity.TwoPartNames for a new stack with an instance ID. A nested stack follows its root stack, because users'
 // policies may allow only the earlier form of a secret's name below an existing one.
-func (f IdentityFinder) getsTwoPartNames(ctx context.Context, at runlog.StateAddress) (bool, error) {
+func (f IdentityFinder) getsTwoPartNames(ctx context.Context, at addrs.StateAddress) (bool, error) {
 	if root := state.OutermostStack(at.Name); root != at.Name {
 		at.Name = root
 		ws, err := Load(ctx, f.States.Of(at))

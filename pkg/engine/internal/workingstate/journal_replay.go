@@ -9,11 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // PrefixSeparator joins the prefixes of several deployments in request.Passed.Deployment.
@@ -21,7 +21,7 @@ const PrefixSeparator = ","
 
 // Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
 // is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of, and skips obsolete segments.
-func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, ws *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
+func (j Journal) Replay(ctx context.Context, o request.Options, s addrs.StateAddress, ws *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
 	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
 	switch {
 	case state.IsNotFound(err):
@@ -70,7 +70,7 @@ func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
 
 // existingOldResources finds out which of the old resources of replacements still exist. A resource that can't be read is assumed to exist
 // if nothing should have deleted it, which means that it awaits cleanup or is retained.
-func (j Journal) existingOldResources(ctx context.Context, ref runlog.StackRef, journal *state.Journal, ws *State) (func(*state.Resource) bool, error) {
+func (j Journal) existingOldResources(ctx context.Context, ref addrs.StackRef, journal *state.Journal, ws *State) (func(*state.Resource) bool, error) {
 	key := func(r *state.Resource) string { return r.ResourceType + " " + r.PhysicalID }
 	lives := map[string]bool{}
 	retained := retainedOldResources(journal, ws.Record)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -32,7 +33,7 @@ type Providers interface {
 // Call returns the provider that can send the given properties of a resource of the state, its route, and req with the resource filled in.
 // The error is provider.KindUnsupported if there is no such provider.
 func (reader LiveReader) Call(
-	ref runlog.StackRef, r *state.Resource, given []string, req provider.Request,
+	ref addrs.StackRef, r *state.Resource, given []string, req provider.Request,
 ) (provider.Provider, provider.Route, provider.Request, error) {
 	req.Stack = ref.Name
 	req.Region = ref.Region
@@ -49,7 +50,7 @@ func (reader LiveReader) Call(
 }
 
 // Read reads a resource of the state. req has the options of the read. The error is provider.KindUnsupported if no provider can read it.
-func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state.Resource, req provider.Request) (provider.Snapshot, error) {
+func (reader LiveReader) Read(ctx context.Context, ref addrs.StackRef, r *state.Resource, req provider.Request) (provider.Snapshot, error) {
 	p, _, req, err := reader.Call(ref, r, slices.Sorted(maps.Keys(r.Properties)), req)
 	if err != nil {
 		return provider.Snapshot{}, err
@@ -63,7 +64,7 @@ func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state
 
 // Probe finds out whether a resource of the state exists. A resource that no provider can read is assumed to exist, so that it stays
 // tracked.
-func (reader LiveReader) Probe(ctx context.Context, ref runlog.StackRef, r *state.Resource) (Live, error) {
+func (reader LiveReader) Probe(ctx context.Context, ref addrs.StackRef, r *state.Resource) (Live, error) {
 	found, err := reader.Read(ctx, ref, r, provider.Request{})
 	switch {
 	case err == nil:
@@ -77,7 +78,7 @@ func (reader LiveReader) Probe(ctx context.Context, ref runlog.StackRef, r *stat
 }
 
 // ProbeFunc returns Probe for one stack, as State.ApplyResults takes it.
-func (reader LiveReader) ProbeFunc(ref runlog.StackRef) func(context.Context, *state.Resource) (Live, error) {
+func (reader LiveReader) ProbeFunc(ref addrs.StackRef) func(context.Context, *state.Resource) (Live, error) {
 	return func(ctx context.Context, r *state.Resource) (Live, error) { return reader.Probe(ctx, ref, r) }
 }
 

@@ -10,11 +10,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -29,14 +29,14 @@ const (
 //
 // Only a read of the resource itself counts as proof. A resource whose read fails is left out.
 func (reader LiveReader) FindDeleted(
-	ctx context.Context, stack runlog.StackRef, resources map[string]*state.Resource, types schema.Registered, suspects []string,
+	ctx context.Context, stack addrs.StackRef, resources map[string]*state.Resource, types schema.Registered, suspects []string,
 ) []tasks.Finding {
 	return reader.findDeleted(ctx, stack, resources, types, map[string]bool{}, suspects)
 }
 
 // WithDeletedNeighbours is FindDeleted for resources that a read has already found deleted.
 func (reader LiveReader) WithDeletedNeighbours(
-	ctx context.Context, stack runlog.StackRef, resources map[string]*state.Resource, types schema.Registered, deleted []string,
+	ctx context.Context, stack addrs.StackRef, resources map[string]*state.Resource, types schema.Registered, deleted []string,
 ) []tasks.Finding {
 	var suspects []string
 	for _, id := range deleted {
@@ -47,7 +47,7 @@ func (reader LiveReader) WithDeletedNeighbours(
 
 // findDeleted adds the results of its reads to isGone, and reads no resource that is already there.
 func (reader LiveReader) findDeleted(
-	ctx context.Context, stack runlog.StackRef, resources map[string]*state.Resource, types schema.Registered, isGone map[string]bool, suspects []string,
+	ctx context.Context, stack addrs.StackRef, resources map[string]*state.Resource, types schema.Registered, isGone map[string]bool, suspects []string,
 ) (deleted []tasks.Finding) {
 	ctx, cancel := context.WithTimeout(ctx, goneTimeout)
 	defer cancel()

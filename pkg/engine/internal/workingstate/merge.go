@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -55,7 +56,7 @@ type Live struct {
 // clone copies the parts of the working state that applying results changes.
 func (ws *State) clone() *State {
 	c := *ws
-	c.Record = CopyRecord(ws.Record, runlog.StackRef{})
+	c.Record = CopyRecord(ws.Record, addrs.StackRef{})
 	c.Cleanup, c.Conflicts = slices.Clone(ws.Cleanup), slices.Clone(ws.Conflicts)
 	c.Masked = maps.Clone(ws.Masked)
 	c.toProbe = map[string]*state.Resource{}

@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -60,7 +59,7 @@ func decisionFor(o state.Orphan, action string) OrphanDecision {
 
 // OrphanAdoption is what a deploy does with the orphans of its stack.
 type OrphanAdoption struct {
-	stack     runlog.StackRef
+	stack     addrs.StackRef
 	Decisions []OrphanDecision
 	adopted   map[string]*state.Resource // by logical ID
 	// tried are the resources that Swap has considered.
@@ -80,7 +79,7 @@ func (a *OrphanAdoption) keep(o state.Orphan, why string) {
 }
 
 // Into returns a state that also has the adopted resources. It does not change rec.
-func (a *OrphanAdoption) Into(rec *state.Record, stack runlog.StackRef) *state.Record {
+func (a *OrphanAdoption) Into(rec *state.Record, stack addrs.StackRef) *state.Record {
 	if len(a.adopted) == 0 {
 		return rec
 	}
@@ -193,7 +192,7 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 	return a, nil
 }
 
-func orphanWarning(stack runlog.StackRef, o state.Orphan, why string) diag.Diagnostic {
+func orphanWarning(stack addrs.StackRef, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.OrphanRetained, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
@@ -251,7 +250,7 @@ func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (chan
 }
 
 // OrphansOfDestroy decides what a destroy does with orphans. They stay, unless deleteRetained is true.
-func OrphansOfDestroy(stack runlog.StackRef, ws *State, deleteRetained bool) (decisions []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
+func OrphansOfDestroy(stack addrs.StackRef, ws *State, deleteRetained bool) (decisions []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
 	if ws.Persisted == nil {
 		return nil, nil, nil
 	}

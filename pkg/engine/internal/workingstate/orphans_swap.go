@@ -8,16 +8,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Swap looks for resources that a deploy can reuse instead of creating or replacing one: the old resource of an earlier replacement, or a
 // replacement that a rollback retained. It adopts one candidate for each such change, and reports whether there was any. The caller
 // compares again, and Release gives up the candidates that would have to be replaced too.
-func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog.StackRef, ws *State, changes []diff.Change) (bool, error) {
+func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack addrs.StackRef, ws *State, changes []diff.Change) (bool, error) {
 	candidates := ws.AllUnused()
 	for _, id := range slices.Sorted(maps.Keys(a.spare)) {
 		candidates = append(candidates, state.Orphan{LogicalID: id, Resource: a.spare[id]})

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -157,7 +158,7 @@ func (ws *State) loadSidecar(ctx context.Context, files stackstate.Files) error 
 }
 
 // CopyRecord returns a shallow copy of a state that has its own map of resources. If rec is nil it returns an empty state for ref.
-func CopyRecord(rec *state.Record, ref runlog.StackRef) *state.Record {
+func CopyRecord(rec *state.Record, ref addrs.StackRef) *state.Record {
 	if rec == nil {
 		return &state.Record{
 			Version: state.SchemaVersion, StackName: ref.Name, Region: ref.Region,
@@ -236,7 +237,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 		ws.digest = saved.Digest
 		ws.Generation = ws.Sidecar.For(ws.digest)
 		ws.Unmatched = false
-		ws.Record = CopyRecord(ws.Persisted, runlog.StackRef{})
+		ws.Record = CopyRecord(ws.Persisted, addrs.StackRef{})
 	case ws.CleanupChanged || ws.generationChanged(gen) || ws.assetsNeedWrite(assets):
 		ws.Sidecar.Assets = assets
 		if err := ws.setGeneration(gen, files.Account); err != nil {

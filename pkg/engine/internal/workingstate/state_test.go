@@ -7,9 +7,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testwriter"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestASaveThatLosesARaceKeepsThePendingDeletionsOfTheWinner(t *testing.T) {
@@ -20,8 +20,8 @@ func TestASaveThatLosesARaceKeepsThePendingDeletionsOfTheWinner(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stack := runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "S"}
-	files := testwriter.Of(t, stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil).Of(runlog.StateAddress{StackRef: stack}))
+	stack := addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "S"}
+	files := testwriter.Of(t, stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil).Of(addrs.StateAddress{StackRef: stack}))
 	load := func() *State {
 		ws, err := Load(ctx, files.Files)
 		must(ws, err)

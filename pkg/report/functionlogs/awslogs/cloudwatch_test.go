@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func TestReader(t *testing.T) {
@@ -81,7 +81,7 @@ func TestReader(t *testing.T) {
 	}
 
 	clients := &accounts.Accounts{Base: cfg, Own: "111111111111", Direct: true}
-	foreign := acting.Acting{Stack: runlog.StackRef{Account: "222222222222", Region: cfg.Region, Name: "App"}}
+	foreign := acting.Acting{Stack: addrs.StackRef{Account: "222222222222", Region: cfg.Region, Name: "App"}}
 	read = Reader(clients.Config(foreign.Stack.Account, cfg.Region), foreign, sleepless{})
 	if _, _, err := read(t.Context(), "sparse", time.UnixMilli(5000)); !errors.Is(err, functionlogs.ErrNoCredentials) {
 		t.Errorf("an account without credentials: got %v, want ErrNoCredentials", err)

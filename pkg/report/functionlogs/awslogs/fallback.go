@@ -11,15 +11,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // WithReadOnlyRole returns readers that try those of first, and after a denial the read-only role of the stack's account. A log group that
 // the role has read is then read only with the role, until that fails. The readers must not be called concurrently.
-func WithReadOnlyRole(first func(runlog.StackRef) functionlogs.Reader, roles *readonlyrole.Sessions, clk clock.Clock) func(runlog.StackRef) functionlogs.Reader {
+func WithReadOnlyRole(first func(addrs.StackRef) functionlogs.Reader, roles *readonlyrole.Sessions, clk clock.Clock) func(addrs.StackRef) functionlogs.Reader {
 	type logGroup struct{ account, region, name string }
 	withRole := map[logGroup]functionlogs.Reader{}
-	return func(stack runlog.StackRef) functionlogs.Reader {
+	return func(stack addrs.StackRef) functionlogs.Reader {
 		own := first(stack)
 		return func(ctx context.Context, source string, since time.Time) ([]functionlogs.Event, bool, error) {
 			group, _, _ := strings.Cut(source, functionlogs.StreamSeparator)

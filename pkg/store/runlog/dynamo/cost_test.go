@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
@@ -134,7 +135,7 @@ func (h history) header(id, root, stack string) runlog.Header {
 	now := h.clock.Now()
 	run := runlog.Header{RunID: id, Root: root, Status: runlog.StatusClosed, CreatedAt: now, FinishedAt: now.Add(time.Minute)}
 	if stack != "" {
-		run.Stack = runlog.StackRef{Account: "1", Region: "r", Name: stack}
+		run.Stack = addrs.StackRef{Account: "1", Region: "r", Name: stack}
 	}
 	return run
 }
@@ -174,10 +175,10 @@ func TestListingReadsAsManyItemsAfterAYearAsAfterADay(t *testing.T) {
 	}{
 		{runlog.Filter{Root: "first"}, "first-Rare first"},
 		{runlog.Filter{Root: "last"}, "last-Busy last"},
-		{runlog.Filter{Stack: runlog.StackRef{Name: "Rare"}, Limit: 500}, "second-Rare first-Rare"},
-		{runlog.Filter{Stack: runlog.StackRef{Account: "1", Region: "r", Name: "Rare"}}, "second-Rare first-Rare"},
-		{runlog.Filter{Stack: runlog.StackRef{Name: "Busy"}, Limit: 1}, "last-Busy"},
-		{runlog.Filter{Stack: runlog.StackRef{Name: "None"}, Limit: 1}, ""},
+		{runlog.Filter{Stack: addrs.StackRef{Name: "Rare"}, Limit: 500}, "second-Rare first-Rare"},
+		{runlog.Filter{Stack: addrs.StackRef{Account: "1", Region: "r", Name: "Rare"}}, "second-Rare first-Rare"},
+		{runlog.Filter{Stack: addrs.StackRef{Name: "Busy"}, Limit: 1}, "last-Busy"},
+		{runlog.Filter{Stack: addrs.StackRef{Name: "None"}, Limit: 1}, ""},
 		{runlog.Filter{Limit: 2}, "last-Busy last"},
 		{runlog.Filter{Open: true}, ""},
 	}
@@ -217,7 +218,7 @@ func TestRunsOfAnEarlierReleaseAreListedWithTheirStack(t *testing.T) {
 	}
 	want := func(limit int, ids string) {
 		t.Helper()
-		if got, _ := h.list(runlog.Filter{Stack: runlog.StackRef{Name: "A"}, Limit: limit}); got != ids {
+		if got, _ := h.list(runlog.Filter{Stack: addrs.StackRef{Name: "A"}, Limit: limit}); got != ids {
 			t.Errorf("the runs are %q, want %q", got, ids)
 		}
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -192,7 +193,7 @@ func (s *Store) header(ctx context.Context, item map[string]types.AttributeValue
 }
 
 // SetHead implements runlog.Store.
-func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
+func (s *Store) SetHead(ctx context.Context, stack addrs.StackRef, runID string) error {
 	err := s.retry(ctx, func() error {
 		_, err := s.Client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.Table, Item: map[string]types.AttributeValue{
 			"pk": text(stackKey(stack)), "sk": text(headSort), "run": text(runID),
@@ -206,7 +207,7 @@ func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string
 }
 
 // Head implements runlog.Store.
-func (s *Store) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
+func (s *Store) Head(ctx context.Context, stack addrs.StackRef) (string, error) {
 	item, err := s.get(ctx, stackKey(stack), headSort)
 	if errors.Is(err, runlog.ErrNotFound) {
 		return "", nil

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
@@ -275,7 +276,7 @@ func TestReadsAreStronglyConsistent(t *testing.T) {
 	if _, err := s.Header(t.Context(), "r"); err != nil {
 		t.Fatal(err)
 	}
-	if head, err := s.Head(t.Context(), runlog.StackRef{Account: "1", Region: "r", Name: "n"}); err != nil || head != "" {
+	if head, err := s.Head(t.Context(), addrs.StackRef{Account: "1", Region: "r", Name: "n"}); err != nil || head != "" {
 		t.Fatalf("got %v, %v; want no head and no error", head, err)
 	}
 	if _, err := s.Ops(t.Context(), "r"); err != nil {

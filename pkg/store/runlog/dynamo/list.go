@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -217,7 +218,7 @@ func summaryOf(item map[string]types.AttributeValue, why diag.Diagnostics) (h ru
 	created, runID, _ := strings.Cut(textOf(item, "created"), "#")
 	h = runlog.Header{
 		RunID: runID, Root: textOf(item, "root"), Kind: runlog.KindStack, Status: runlog.Status(textOf(item, "status")), Diagnostics: why,
-		Stack: runlog.StackRef{Account: textOf(item, "account"), Region: textOf(item, "region"), Name: textOf(item, "stack")},
+		Stack: addrs.StackRef{Account: textOf(item, "account"), Region: textOf(item, "region"), Name: textOf(item, "stack")},
 	}
 	if h.Stack.Name == "" {
 		h.Kind = runlog.KindDeployment

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -108,7 +109,7 @@ func (s *Store) pointersSince(ctx context.Context) (time.Time, error) {
 func pointerQuery(f runlog.Filter, from string) *dynamodb.QueryInput {
 	in := between(pointerPartition(f.Stack.Name), from, lastSort)
 	in.ScanIndexForward = aws.Bool(false)
-	narrow(in, runlog.Filter{Stack: runlog.StackRef{Account: f.Stack.Account, Region: f.Stack.Region}})
+	narrow(in, runlog.Filter{Stack: addrs.StackRef{Account: f.Stack.Account, Region: f.Stack.Region}})
 	if page := min(f.Limit, maxPage); page > 0 {
 		if in.FilterExpression != nil {
 			page = max(page, filteredPage)

@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -47,7 +48,7 @@ func runKey(runID string) string { return RunPartitions + runID }
 
 func opsKey(runID string) string { return "ops#" + runID }
 
-func stackKey(s runlog.StackRef) string {
+func stackKey(s addrs.StackRef) string {
 	return StackPartitions + s.Account + "#" + s.Region + "#" + s.Name
 }
 

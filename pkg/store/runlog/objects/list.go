@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -39,7 +40,7 @@ func countdown(t time.Time) string {
 type listed struct {
 	countdown   string
 	runID, root string
-	stack       runlog.StackRef
+	stack       addrs.StackRef
 	key         string
 }
 
@@ -56,7 +57,7 @@ func readEntry(prefix, key string) (listed, error) {
 	}
 	return listed{
 		countdown: parts[0], runID: parts[1], root: parts[2], key: key,
-		stack: runlog.StackRef{Account: parts[3], Region: parts[4], Name: parts[5]},
+		stack: addrs.StackRef{Account: parts[3], Region: parts[4], Name: parts[5]},
 	}, nil
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/pagedlist"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
@@ -19,7 +20,7 @@ func TestAListingOfRunsEndsAtItsLimit(t *testing.T) {
 		id := fmt.Sprint("run-", age)
 		h := runlog.Header{
 			RunID: id, Root: id, Status: runlog.StatusClosed, CreatedAt: time.Unix(int64(1_900_000_000-age), 0),
-			Stack: runlog.StackRef{Name: fmt.Sprint("Stack", age/2)},
+			Stack: addrs.StackRef{Name: fmt.Sprint("Stack", age/2)},
 		}
 		if _, err := writer.CreateRun(t.Context(), h); err != nil {
 			t.Fatal(err)
@@ -39,7 +40,7 @@ func TestAListingOfRunsEndsAtItsLimit(t *testing.T) {
 	} {
 		pages := 0
 		reader := &objects.Store{Objects: pagedlist.Objects{Objects: bucket, OnPage: func() { pages++ }}}
-		got, err := reader.ListRuns(t.Context(), runlog.Filter{Stack: runlog.StackRef{Name: c.stack}, Limit: c.limit})
+		got, err := reader.ListRuns(t.Context(), runlog.Filter{Stack: addrs.StackRef{Name: c.stack}, Limit: c.limit})
 		if err != nil || len(got) != c.found {
 			t.Fatalf("%s: got %d runs and the error %v, want %d runs", c.name, len(got), err, c.found)
 		}

@@ -38,6 +38,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/once"
@@ -105,7 +106,7 @@ type opEntry struct {
 
 func runKey(runID string) string { return layout.LogHeader.Key(escape(runID)) }
 
-func headKey(s runlog.StackRef) string {
+func headKey(s addrs.StackRef) string {
 	return layout.StackHead.Key(escape(s.Account), escape(s.Region), escape(s.Name))
 }
 
@@ -230,7 +231,7 @@ type headDocument struct {
 }
 
 // SetHead implements runlog.Store.
-func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
+func (s *Store) SetHead(ctx context.Context, stack addrs.StackRef, runID string) error {
 	body, err := documents.Encode(headDocument{RunID: runID})
 	if err == nil {
 		_, err = s.Objects.Put(ctx, headKey(stack), body, objectstore.Condition{})
@@ -242,7 +243,7 @@ func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string
 }
 
 // Head implements runlog.Store.
-func (s *Store) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
+func (s *Store) Head(ctx context.Context, stack addrs.StackRef) (string, error) {
 	var head headDocument
 	obj, err := s.Objects.Get(ctx, headKey(stack))
 	if errors.Is(err, objectstore.ErrNotFound) {

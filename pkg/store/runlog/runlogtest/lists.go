@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -86,7 +87,7 @@ func listOpen(t *testing.T, s runlog.Store) {
 }
 
 func listFilter(t *testing.T, s runlog.Store) {
-	add := func(id string, created int, root string, ref runlog.StackRef) {
+	add := func(id string, created int, root string, ref addrs.StackRef) {
 		h := header(id)
 		h.CreatedAt = at(created)
 		h.Root = root
@@ -97,22 +98,22 @@ func listFilter(t *testing.T, s runlog.Store) {
 	west.Region = "us-west-2"
 	foreign := stack("A")
 	foreign.Account = "222222222222"
-	add("d1", 1, "d1", runlog.StackRef{})
+	add("d1", 1, "d1", addrs.StackRef{})
 	add("a1", 2, "d1", stack("A"))
 	add("b1", 3, "d1", stack("B"))
-	add("d2", 4, "d2", runlog.StackRef{})
+	add("d2", 4, "d2", addrs.StackRef{})
 	add("a2", 5, "d2", stack("A"))
 	add("w2", 6, "d2", west)
 	add("f2", 7, "d2", foreign)
 	wantRuns(t, s, runlog.Filter{Root: "d1"}, "b1", "a1", "d1")
 	wantRuns(t, s, runlog.Filter{Root: "d2", Limit: 3}, "f2", "w2", "a2")
-	wantRuns(t, s, runlog.Filter{Stack: runlog.StackRef{Name: "A"}}, "f2", "w2", "a2", "a1")
+	wantRuns(t, s, runlog.Filter{Stack: addrs.StackRef{Name: "A"}}, "f2", "w2", "a2", "a1")
 	wantRuns(t, s, runlog.Filter{Stack: stack("A")}, "a2", "a1")
 	wantRuns(t, s, runlog.Filter{Stack: stack("A"), Limit: 1}, "a2")
 	wantRuns(t, s, runlog.Filter{Stack: stack("A"), Root: "d1"}, "a1")
 	wantRuns(t, s, runlog.Filter{Stack: west}, "w2")
-	wantRuns(t, s, runlog.Filter{Stack: runlog.StackRef{Region: "us-west-2"}}, "w2")
-	wantRuns(t, s, runlog.Filter{Stack: runlog.StackRef{Account: "222222222222"}}, "f2")
+	wantRuns(t, s, runlog.Filter{Stack: addrs.StackRef{Region: "us-west-2"}}, "w2")
+	wantRuns(t, s, runlog.Filter{Stack: addrs.StackRef{Account: "222222222222"}}, "f2")
 	wantRuns(t, s, runlog.Filter{Stack: stack("None")})
 	wantRuns(t, s, runlog.Filter{Root: "none"})
 }

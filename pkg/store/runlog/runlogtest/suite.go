@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
 	"github.com/slipway-cdk/slipway/internal/testsupport/race"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -43,8 +44,8 @@ func at(seconds int) time.Time {
 	return time.Date(2026, 5, 4, 3, 2, 1, 123_000_000, time.UTC).Add(time.Duration(seconds) * time.Second)
 }
 
-func stack(name string) runlog.StackRef {
-	return runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: name}
+func stack(name string) addrs.StackRef {
+	return addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: name}
 }
 
 func header(runID string) runlog.Header {
@@ -219,7 +220,7 @@ func raceUpdate(t *testing.T, s runlog.Store) {
 }
 
 func heads(t *testing.T, s runlog.Store) {
-	set := func(ref runlog.StackRef, runID string) {
+	set := func(ref addrs.StackRef, runID string) {
 		if err := s.SetHead(ctx(), ref, runID); err != nil {
 			t.Fatal(err)
 		}
@@ -234,7 +235,7 @@ func heads(t *testing.T, s runlog.Store) {
 	other.Account = "222222222222"
 	set(other, "r5")
 	for _, c := range []struct {
-		ref  runlog.StackRef
+		ref  addrs.StackRef
 		want string
 	}{{stack("A"), "r2"}, {stack("B"), "r3"}, {west, "r4"}, {other, "r5"}, {stack("C"), ""}} {
 		if got, err := s.Head(ctx(), c.ref); err != nil || got != c.want {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -168,7 +169,7 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 }
 
 // SetHead implements runlog.Store.
-func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string) error {
+func (s *Store) SetHead(ctx context.Context, stack addrs.StackRef, runID string) error {
 	if _, err := localdb.Exec(ctx, s.stmt.setHead, stack.Account, stack.Region, stack.Name, runID); err != nil {
 		return fmt.Errorf("recording run %s as the head of stack %s: %w", runID, stack.Name, err)
 	}
@@ -176,7 +177,7 @@ func (s *Store) SetHead(ctx context.Context, stack runlog.StackRef, runID string
 }
 
 // Head implements runlog.Store.
-func (s *Store) Head(ctx context.Context, stack runlog.StackRef) (string, error) {
+func (s *Store) Head(ctx context.Context, stack addrs.StackRef) (string, error) {
 	var runID string
 	err := localdb.Retry(ctx, func() error {
 		return s.stmt.head.QueryRowContext(ctx, stack.Account, stack.Region, stack.Name).Scan(&runID)
