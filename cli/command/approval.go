@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -57,7 +56,7 @@ func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []addrs.Stac
 	attended := c.streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
 	for _, v := range list {
 		if v.Duplicate && attended {
-			stacks = append(stacks, planaddrs.Stack(v))
+			stacks = append(stacks, plan.StackOf(v))
 		}
 	}
 	return stacks

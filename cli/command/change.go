@@ -25,7 +25,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
@@ -379,7 +378,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 func (c *change) showPlanWarnings(h runlog.Header, plans []plan.StackView) diag.Diagnostics {
 	c.streams.Names.AddPlans(plans) // A warning may name a resource that has left the app.
 	for _, v := range plans {
-		c.streams.Names.AddTemplate(v, templateOf(c.stacks, planaddrs.Stack(v)))
+		c.streams.Names.AddTemplate(v, templateOf(c.stacks, plan.StackOf(v)))
 	}
 	if c.printsPlan && !c.streams.Verbose {
 		c.shown = planview.ShownBy(plans)
@@ -445,11 +444,11 @@ func inAccount(list diag.Diagnostics, account string) diag.Diagnostics {
 // expectation counts the planned operations of each stack, so that the progress display knows how many to expect.
 func expectation(list []plan.StackView) views.Expectation {
 	e := views.Expectation{}
-	names := planaddrs.Set(list)
+	names := plan.StackSet(list)
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone || c.RecordOnly {
-				e[names.Key(planaddrs.Stack(v))]++
+				e[names.Key(plan.StackOf(v))]++
 			}
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -28,11 +27,11 @@ func unreadableRuns(ctx context.Context, log runlog.Store, plans []plan.StackVie
 	if !isDenied(addrs.StackRef{}) {
 		return nil
 	}
-	among := planaddrs.Set(plans)
+	among := plan.StackSet(plans)
 	for _, v := range plans {
 		if v.Nested == nil && isDenied(addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: codes.NotChecked, Stack: v.Stack, Account: among.Account(planaddrs.Stack(v)),
+				Severity: diag.Warning, Code: codes.NotChecked, Stack: v.Stack, Account: among.Account(plan.StackOf(v)),
 				Summary: "a run of the stack is in progress or was interrupted, so the state may lack its changes",
 				Detail:  "the role may not read that run", Next: "Run the diff again after the next deploy of the stack has ended.",
 			})

@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -131,7 +130,7 @@ type progress struct {
 func newProgress(b *backend, title string, expect views.Expectation, plans ...plan.StackView) *progress {
 	forecast := timeleft.New(b.plane.Log(), plans)
 	pr := &progress{backend: b, view: b.streams.Progress(title, expect, forecast.Estimate), warned: shownWarnings{}}
-	views.SetStacks(pr.view, planaddrs.Set(plans))
+	views.SetStacks(pr.view, plan.StackSet(plans))
 	renderers := []views.Renderer{forecast, pr.view}
 	if b.reports.wanted {
 		renderers = append(renderers, &b.reports)

@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -139,7 +138,7 @@ var (
 // wordingsOf returns the ways in which a line may describe a change of access to one resource.
 func wordingsOf(a diff.AccessChange, on string, v plan.StackView, grants templateGrants) [][]string {
 	if a.Type == "AWS::KMS::Key" && on == "*" {
-		on = "${" + constructnames.OfPlans(v).Label(planaddrs.Stack(v), a.LogicalID) + "}"
+		on = "${" + constructnames.OfPlans(v).Label(plan.StackOf(v), a.LogicalID) + "}"
 	}
 	name := func(term string) string { return ofResource.ReplaceAllString(term, "$1") }
 	who := collections.Map(a.Who, name)

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/report/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -126,8 +125,8 @@ func printPolicy(ctx context.Context, b *backend, plans []plan.StackView) (err e
 func resolveFailAt(plans []plan.StackView, d desired, address string) (string, error) {
 	var changed []addrs.Resource
 	for _, v := range plans {
-		stack := planaddrs.Stack(v)
-		outermost := planaddrs.Stack(v)
+		stack := plan.StackOf(v)
+		outermost := plan.StackOf(v)
 		outermost.Name = state.OutermostStack(stack.Name)
 		path := ""
 		if i := position(d.stacks, outermost); i < len(d.stacks) {
@@ -146,7 +145,7 @@ func resolveFailAt(plans []plan.StackView, d desired, address string) (string, e
 	if !ok {
 		return address, err
 	}
-	return planaddrs.Set(plans).Label(r.Stack) + "/" + r.LogicalID, nil
+	return plan.StackSet(plans).Label(r.Stack) + "/" + r.LogicalID, nil
 }
 
 // rehearsalFile returns the path at which a rehearsal is saved for comparison with the later deploy.

@@ -10,9 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -113,9 +113,9 @@ func byRisk(p spec.Plan, shown planview.Shown) stepPlan {
 		out.Warnings = append(out.Warnings, texts.JoinNonEmpty(". ", strings.TrimSuffix(names.Diagnostic(w).Error(), "."), w.Next))
 	}
 	var stateful, stateless []change
-	among := planaddrs.Set(p.Stacks)
+	among := plan.StackSet(p.Stacks)
 	for _, view := range planview.Of(p.Stacks, fullValues) {
-		stack := names.Title(among.Label(planaddrs.Stack(view.Plan)))
+		stack := names.Title(among.Label(plan.StackOf(view.Plan)))
 		for _, r := range view.Destructive {
 			if r.Risk != "" {
 				stateful = append(stateful, resourceChange(stack, r))

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -67,7 +66,7 @@ func (s *Streams) Broadening(list []plan.StackView, planOnErr bool) {
 
 // securityOfStacks prints the changes of access of each stack, and returns them all.
 func (p planPrinter) securityOfStacks(list []plan.StackView) []planview.Access {
-	among := planaddrs.Set(list)
+	among := plan.StackSet(list)
 	var all []planview.Access
 	for _, view := range planview.Of(list, planview.Options{Unfolded: p.verbose, Names: p.names}) {
 		v := view.Plan
@@ -76,7 +75,7 @@ func (p planPrinter) securityOfStacks(list []plan.StackView) []planview.Access {
 		if len(access) > 0 {
 			heading := p.bold("Stack " + p.title(v))
 			if among.SeveralAccounts() {
-				heading += p.dim(" (" + Clean(among.Environment(planaddrs.Stack(v))) + ")")
+				heading += p.dim(" (" + Clean(among.Environment(plan.StackOf(v))) + ")")
 			}
 			p.line(heading)
 			p.access(access)

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
@@ -152,7 +151,7 @@ func (p planPrinter) replay(v plan.StackView) {
 
 		key := [2]string{e.LogicalID, e.Reason}
 		if !printed[key] && words[e.Fate] != "" {
-			name := p.bold(Clean(p.names.Label(planaddrs.Stack(v), e.LogicalID)))
+			name := p.bold(Clean(p.names.Label(plan.StackOf(v), e.LogicalID)))
 			p.line(fmt.Sprintf("  %s %s  %s  %s: %s", p.dim("·"), name, p.dim(Clean(e.Type)), words[e.Fate], Clean(e.Reason)))
 		}
 		printed[key] = true

@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -26,12 +25,12 @@ func widthsOf(list []plan.StackView) (w nameWidths) {
 			*width = max(*width, n)
 		}
 	}
-	among := planaddrs.Set(list)
+	among := plan.StackSet(list)
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone {
 				widen(&w.inStack, addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath))
-				widen(&w.whole, among.Address(addrs.Resource{Stack: planaddrs.Stack(v), LogicalID: c.LogicalID, Path: c.ConstructPath}))
+				widen(&w.whole, among.Address(addrs.Resource{Stack: plan.StackOf(v), LogicalID: c.LogicalID, Path: c.ConstructPath}))
 			}
 		}
 	}

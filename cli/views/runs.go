@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -287,7 +286,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 			_, _ = fmt.Fprintf(s.Out, "  %s\n", p.dim("run "+Clean(r.RunID)))
 			s.cause(r.RunEntry, "  ")
 		}
-		inDiff := slices.ContainsFunc(d.Plan, func(v plan.StackView) bool { return slices.Contains(r.stacks, planaddrs.Stack(v)) })
+		inDiff := slices.ContainsFunc(d.Plan, func(v plan.StackView) bool { return slices.Contains(r.stacks, plan.StackOf(v)) })
 		if !inDiff || r.Result != runlog.ResultSucceeded || s.Verbose {
 			s.operations(cmp.Or(r.Stacks...), r.Operations, !inDiff)
 		}

@@ -20,7 +20,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -113,7 +112,7 @@ func (r *Report) Problem(d diag.Diagnostic) {
 
 // stacks returns the stacks that were planned or have run.
 func (r *Report) stacks() *addrs.Set {
-	stacks := planaddrs.Set(r.Plans)
+	stacks := plan.StackSet(r.Plans)
 	for _, o := range r.Stacks {
 		stacks.Add(o.Header.Stack)
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -85,7 +85,7 @@ func (r *Report) markdown(room int, as style) string {
 	var destructive, others []string
 	options := planview.Options{NewProperties: as.values, NoValues: as.hidesValues(), Hide: looksSecret, Names: constructs}
 	for _, view := range planview.Of(r.Plans, options) {
-		stack := stackCell(planaddrs.Stack(view.Plan))
+		stack := stackCell(plan.StackOf(view.Plan))
 		if view.Plan.Pruned {
 			stack += " (pruned)"
 		}

@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
@@ -117,7 +116,7 @@ func (f File) CheckFresh(now []plan.StackView) error {
 	var diags diag.Diagnostics
 	positions := map[plancheck.Difference]int{}
 	others := map[int][]string{}
-	names := planaddrs.Set(f.Plan)
+	names := plan.StackSet(f.Plan)
 	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
 	for i, d := range found {
 		if i > 0 && (d.Kind == plancheck.DroppedStack || d.Stack == found[i-1].Stack) {

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -33,7 +32,7 @@ func (x *Index) AddTemplate(v plan.StackView, template []byte) {
 	}
 	for _, c := range v.Changes {
 		if grants[c.LogicalID] {
-			x.addImports(planaddrs.Stack(v), c, t.Resources[c.LogicalID].Properties)
+			x.addImports(plan.StackOf(v), c, t.Resources[c.LogicalID].Properties)
 		}
 	}
 }

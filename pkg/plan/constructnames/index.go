@@ -16,7 +16,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -59,10 +58,10 @@ func OfPlans(plans ...plan.StackView) *Index {
 func (x *Index) AddPlans(plans []plan.StackView) {
 	for _, v := range plans {
 		for _, c := range v.Changes {
-			x.Add(planaddrs.Stack(v), c.LogicalID, c.Origin)
+			x.Add(plan.StackOf(v), c.LogicalID, c.Origin)
 		}
 		for _, o := range v.Outputs {
-			x.addARN(o.Old, x.Output(planaddrs.Stack(v), o.Name))
+			x.addARN(o.Old, x.Output(plan.StackOf(v), o.Name))
 		}
 	}
 }

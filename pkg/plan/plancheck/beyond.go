@@ -3,7 +3,6 @@ package plancheck
 import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -48,7 +47,7 @@ type Deletion struct {
 func Stacks(views []plan.StackView) []Stack {
 	stacks := make([]Stack, len(views))
 	for i, v := range views {
-		stacks[i] = Stack{Ref: planaddrs.Stack(v), View: v}
+		stacks[i] = Stack{Ref: plan.StackOf(v), View: v}
 	}
 	return stacks
 }

@@ -7,14 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 )
 
 // Access returns who gains and who loses which actions on what in a stack, with the gains first. A resource with a broadening change always
 // has a gain. If the plan does not say what exactly, as the plans of release 0.4.0 don't, the gain is the whole statement.
 // names must have the stack's plan.
 func Access(v plan.StackView, names *constructnames.Index) []diff.AccessChange {
-	stack := planaddrs.Stack(v)
+	stack := plan.StackOf(v)
 	named := func(text string) string { return names.References(stack, text) }
 	var gains, losses []diff.AccessChange
 	described := map[string]bool{}

@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -47,9 +46,9 @@ type NotCompared struct {
 // Of returns the risks found in the given stack plans.
 func Of(list []plan.StackView) Risks {
 	var r Risks
-	among := planaddrs.Set(list)
+	among := plan.StackSet(list)
 	for _, v := range list {
-		stack := among.Label(planaddrs.Stack(v))
+		stack := among.Label(plan.StackOf(v))
 		r.Broadened += len(v.Broadened)
 		for _, c := range v.Changes {
 			if c.Destructive() {

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -47,7 +46,7 @@ func (o Options) withPlans(list ...plan.StackView) Options {
 	for _, v := range list {
 		for _, c := range v.Changes {
 			if c.Action == diff.ActionReplace {
-				o.replaced[o.Names.Whole(planaddrs.Stack(v), addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath))] = true
+				o.replaced[o.Names.Whole(plan.StackOf(v), addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath))] = true
 			}
 		}
 	}

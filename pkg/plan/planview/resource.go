@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/valuediff"
@@ -120,7 +119,7 @@ type describer struct {
 
 func newDescriber(v plan.StackView, o Options) describer {
 	d := describer{
-		Options: o, stack: planaddrs.Stack(v), nested: v.Nested != nil, preview: v.Preview != "",
+		Options: o, stack: plan.StackOf(v), nested: v.Nested != nil, preview: v.Preview != "",
 		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
 		renewed: map[string]bool{}, destroy: v.Command == string(runlog.CommandDestroy), broadened: map[string][]diff.Broadening{},
 		securityGroups: v.SecurityGroups,

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -133,15 +132,15 @@ func Play(in Input) (Rehearsal, error) {
 // resource identifies a resource by its stack's key (see keyOf) and its logical ID.
 type resource struct{ stack, id string }
 
-func keyOf(v plan.StackView) string { return planaddrs.Stack(v).String() }
+func keyOf(v plan.StackView) string { return plan.StackOf(v).String() }
 
 // failing returns the resource that is specified in FailAt.
 func (in Input) failing() (resource, error) {
 	var found []resource
 	var names []string
-	among := planaddrs.Set(in.Plan)
+	among := plan.StackSet(in.Plan)
 	for _, v := range in.Plan {
-		label := among.Label(planaddrs.Stack(v))
+		label := among.Label(plan.StackOf(v))
 		id, labelled := strings.CutPrefix(in.FailAt, label+"/")
 		if !labelled {
 			id = strings.TrimPrefix(id, v.Stack+"/")

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -32,7 +31,7 @@ func (r Reader) waiting(ctx context.Context, runID string) ([]plan.StackView, di
 	}
 
 	mayRead := func(v plan.StackView) bool {
-		rights := r.rights(planaddrs.Stack(v))
+		rights := r.rights(plan.StackOf(v))
 		return rights.Values || (rights.Names && requester != "" && requester == r.Caller)
 	}
 	if len(asked.Plans) == 0 || slices.ContainsFunc(asked.Plans, func(v plan.StackView) bool { return !mayRead(v) }) {

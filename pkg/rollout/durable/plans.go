@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -249,7 +248,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	}
 	stacks := slices.Clone(p.Stacks)
 	for _, v := range views {
-		if pruned := planaddrs.Stack(v); v.Pruned && v.Nested == nil && !slices.Contains(stacks, pruned) {
+		if pruned := plan.StackOf(v); v.Pruned && v.Nested == nil && !slices.Contains(stacks, pruned) {
 			stacks = append(stacks, pruned)
 		}
 	}
@@ -335,7 +334,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 		if err != nil {
 			return request, err
 		}
-		prunesHidden := slices.ContainsFunc(shown.Stacks, func(v plan.StackView) bool { return v.Pruned && v.Nested == nil && !visible(planaddrs.Stack(v)) })
+		prunesHidden := slices.ContainsFunc(shown.Stacks, func(v plan.StackView) bool { return v.Pruned && v.Nested == nil && !visible(plan.StackOf(v)) })
 		if prunesHidden || slices.ContainsFunc(p.Stacks, func(s addrs.StackRef) bool { return !visible(s) }) {
 			shown.Stacks = []plan.StackView{}
 			shown.Withheld = true

@@ -6,7 +6,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
@@ -38,7 +37,7 @@ func (v PlanViews) Stack(ref addrs.StackRef) plancheck.Stack {
 	if binding, stored := v.Bindings[id]; stored {
 		s.Binding = &binding
 	}
-	if i := slices.IndexFunc(v.Views, func(view plan.StackView) bool { return planaddrs.Stack(view) == ref }); i >= 0 {
+	if i := slices.IndexFunc(v.Views, func(view plan.StackView) bool { return plan.StackOf(view) == ref }); i >= 0 {
 		s.View = v.Views[i]
 	}
 	return s
