@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // causesShown limits the causes shown without --verbose, so that the root cause does not scroll off the screen.
@@ -73,7 +73,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	if c.Attempts > 1 {
 		part("attempts", fmt.Sprint(c.Attempts))
 	}
-	part("requests", strings.Join(collections.Map(c.Requests, func(r runlog.Request) string { return Clean(r.String()) }), "\n"))
+	part("requests", strings.Join(collections.Map(c.Requests, func(r requestlog.Request) string { return Clean(r.String()) }), "\n"))
 	part("why", s.hint(c.Detail))
 	for _, e := range c.Evidence {
 		part("from AWS", evidenceText(e))

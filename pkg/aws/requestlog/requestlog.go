@@ -20,7 +20,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Variable is the environment variable that logs every request on standard error.
@@ -54,7 +53,7 @@ func (rec Recorder) Record(ctx context.Context, service, operation, code string,
 		return
 	}
 	now := time.Now()
-	r := runlog.Request{Service: service, Operation: operation, Code: awscall.NoResponse, DurationMs: now.Sub(sent).Milliseconds()}
+	r := Request{Service: service, Operation: operation, Code: awscall.NoResponse, DurationMs: now.Sub(sent).Milliseconds()}
 	if response != nil && response.StatusCode != 0 {
 		r.Status = response.StatusCode
 		r.Code = identifier(code)

@@ -16,8 +16,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
-
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // scripted returns a client whose requests get the given statuses in turn. The status 0 is a lost connection.
@@ -46,7 +44,7 @@ func scripted(rec Recorder, statuses ...int) *s3.Client {
 
 var durations = regexp.MustCompile(`\d+ ms`)
 
-func lines(requests []runlog.Request) string {
+func lines(requests []Request) string {
 	var text strings.Builder
 	for _, r := range requests {
 		fmt.Fprintln(&text, r)
@@ -84,9 +82,9 @@ S3 DeleteObject: 204, N ms, request ID1
 }
 
 func TestPollsDoNotDisplaceTheFirstRequest(t *testing.T) {
-	trail := Continue([]runlog.Request{{Service: "S", Operation: "Create", Status: 200}})
+	trail := Continue([]Request{{Service: "S", Operation: "Create", Status: 200}})
 	for i := range 100 {
-		trail.add(runlog.Request{Service: "S", Operation: "Poll", Status: 200, RequestID: fmt.Sprint(i)})
+		trail.add(Request{Service: "S", Operation: "Poll", Status: 200, RequestID: fmt.Sprint(i)})
 	}
 	if got, want := lines(trail.Requests()), "S Create: 200, N ms\nS Poll: 200, N ms, request 99 (100 times)\n"; got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
@@ -99,7 +97,7 @@ func TestATrailKeepsTheLastRequestsBeforeItsEnd(t *testing.T) {
 		if i == 50 {
 			trail.End()
 		}
-		trail.add(runlog.Request{Status: i})
+		trail.add(Request{Status: i})
 	}
 	if got := trail.Requests(); len(got) != maxKept || got[0].Status != 50-maxKept || got[maxKept-1].Status != 49 {
 		t.Errorf("got %+v, want the %d requests up to 49", got, maxKept)

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxKept is the length of a Trail. A create makes up to ten calls.
@@ -16,13 +14,13 @@ const maxKept = 12
 // began the work. A Trail is safe for concurrent use.
 type Trail struct {
 	mu       sync.Mutex
-	requests []runlog.Request
+	requests []Request
 	ended    bool
 	written  atomic.Bool
 }
 
 // Continue returns a Trail that begins with the requests that an earlier invocation has stored.
-func Continue(earlier []runlog.Request) *Trail { return &Trail{requests: slices.Clone(earlier)} }
+func Continue(earlier []Request) *Trail { return &Trail{requests: slices.Clone(earlier)} }
 
 type trailKey struct{}
 
@@ -35,7 +33,7 @@ func trailOf(ctx context.Context) *Trail {
 }
 
 // Requests returns the requests, the oldest first.
-func (t *Trail) Requests() []runlog.Request {
+func (t *Trail) Requests() []Request {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.requests)
@@ -48,7 +46,7 @@ func (t *Trail) End() {
 	t.ended = true
 }
 
-func (t *Trail) add(r runlog.Request) {
+func (t *Trail) add(r Request) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ended {
@@ -61,6 +59,6 @@ func (t *Trail) add(r runlog.Request) {
 	t.requests = append(t.requests[max(len(t.requests)-maxKept+1, 0):], r)
 }
 
-func alike(a, b runlog.Request) bool {
+func alike(a, b Request) bool {
 	return a.Service == b.Service && a.Operation == b.Operation && a.Status == b.Status && a.Code == b.Code
 }

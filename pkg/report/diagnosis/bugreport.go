@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -44,10 +45,10 @@ type SharedCause struct {
 	// ErrorKind is Slipway's classification of the error from AWS.
 	ErrorKind provider.Kind `json:"errorKind,omitempty"`
 	// Code is the error code from AWS, or else the code of Slipway's diagnostic.
-	Code     string           `json:"code,omitempty"`
-	Call     string           `json:"call,omitempty"`
-	Attempts int              `json:"attempts,omitempty"`
-	Requests []runlog.Request `json:"requests,omitempty"`
+	Code     string               `json:"code,omitempty"`
+	Call     string               `json:"call,omitempty"`
+	Attempts int                  `json:"attempts,omitempty"`
+	Requests []requestlog.Request `json:"requests,omitempty"`
 }
 
 // NewBugReport returns the bug report for a run and its diagnosis.

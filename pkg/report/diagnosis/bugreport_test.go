@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -76,7 +77,7 @@ func TestABugReportHasNothingFromTheTextsOfARun(t *testing.T) {
 				PlannedOp: runlog.PlannedOp{ID: p.name, LogicalID: p.name, Type: rapid.SampledFrom(types).Draw(t, "type"), Origin: origin, Properties: p.all()},
 				Name:      text, Status: timeline.Failed, End: 1, PhysicalID: text, Message: text,
 				Error:    &runlog.OpError{Kind: kind, Code: code, Message: text, RequestID: text, Source: text},
-				Requests: []runlog.Request{{Service: "SQS", Operation: "CreateQueue", Status: 400, Code: code}},
+				Requests: []requestlog.Request{{Service: "SQS", Operation: "CreateQueue", Status: 400, Code: code}},
 			})
 		}
 		p.shared(t, c)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -55,7 +56,7 @@ type Cause struct {
 	ServiceError *runlog.OpError `json:"said,omitempty"`
 	Attempts     int             `json:"attempts,omitempty"`
 	// Requests are the last requests to AWS of that attempt, the oldest first.
-	Requests []runlog.Request `json:"requests,omitempty"`
+	Requests []requestlog.Request `json:"requests,omitempty"`
 	// Detail is Slipway's own explanation of the failure.
 	Detail string `json:"detail,omitempty"`
 	// Retrying is true if the run is still retrying the operation.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -49,7 +50,7 @@ type Op struct {
 	// Code identifies Message or Error, as runlog.Op.Code does.
 	Code string `json:"-"`
 	// Requests are the last requests to AWS of the attempt that ended with Error.
-	Requests []runlog.Request `json:"-"`
+	Requests []requestlog.Request `json:"-"`
 	// Revision is the value that Timeline.Revision had when the operation last changed.
 	Revision int `json:"-"`
 }

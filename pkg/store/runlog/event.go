@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 )
 
@@ -94,7 +95,7 @@ type Event struct {
 	// Code is the code of a warning, or that of the event's operation (Op.Code).
 	Code string `json:"code,omitempty"`
 	// Requests are the last requests to AWS of the attempt that ended with Error.
-	Requests []Request `json:"requests,omitempty"`
+	Requests []requestlog.Request `json:"requests,omitempty"`
 }
 
 // EventID builds a deterministic event ID of the form "wave.subject.type.attempt", so IDs sort by wave. A wave is a group of operations

@@ -21,6 +21,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -343,7 +344,7 @@ type Op struct {
 	NotBefore time.Time `json:"notBefore,omitzero"`
 	Error     *OpError  `json:"error,omitempty"`
 	// Requests are the attempt's last requests to AWS, the oldest first. An operation that has succeeded or was skipped has none.
-	Requests []Request `json:"requests,omitempty"`
+	Requests []requestlog.Request `json:"requests,omitempty"`
 	// NoEffect is true if the operation has failed and is known to have changed nothing (provider.Error.NoEffect).
 	NoEffect bool `json:"noEffect,omitempty"`
 	// Unstable is true if the operation has succeeded before its resource was stable.

@@ -1,4 +1,4 @@
-package runlog
+package requestlog
 
 import (
 	"fmt"
@@ -21,7 +21,7 @@ type Request struct {
 	Repeats int `json:"repeats,omitempty"`
 }
 
-// Call returns the service and the operation, as OpError.Call has them.
+// Call returns the service and the operation, as runlog.OpError.Call has them.
 func (r Request) Call() string { return r.Service + " " + r.Operation }
 
 // String returns the request as one line: "Lambda CreateFunction: 400 InvalidParameterValueException, 212 ms, request 4f1c…".
