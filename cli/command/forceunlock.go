@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -96,7 +97,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 func revokeHolder(ctx context.Context, b *backend, at addrs.StateAddress) diag.Diagnostics {
 	revoke := b.plane.Capabilities().Revoke
 	held, err := locate.StatesOf(b.plane).Of(at).ReadLock(ctx)
-	runID, ours := state.RunOfOwner(held.Owner)
+	runID, ours := layout.RunOfOwner(held.Owner)
 	if revoke == nil || err != nil || !ours {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -88,7 +88,7 @@ func (a *activity) lockOf(e stackview.Entry, s *history, listed, now time.Time) 
 		return nil
 	}
 	l := &lock{Owner: e.Lock.Owner, Since: millis(e.Lock.Since), Expired: !e.Lock.Expires.IsZero() && now.After(e.Lock.Expires)}
-	if id, ours := state.RunOfOwner(l.Owner); ours {
+	if id, ours := layout.RunOfOwner(l.Owner); ours {
 		l.Run = id
 		if a.headers[id].Status == runlog.StatusClosed && a.headers[id].FinishedAt.After(listed.Add(-releaseTime)) {
 			return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	rollouts "github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -332,7 +333,7 @@ func (in *incident) unlockAll() {
 			continue
 		}
 
-		runID, _ := state.RunOfOwner(held.Owner)
+		runID, _ := layout.RunOfOwner(held.Owner)
 		p := in.process("force-unlock of " + s.name)
 		p.noFaults = true
 		e := in.separateEngine(p)

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
@@ -111,7 +112,7 @@ func (w *world) watchLock(key string, was, body []byte) {
 	if before == after {
 		return
 	}
-	runID, ours := state.RunOfOwner(before)
+	runID, ours := layout.RunOfOwner(before)
 	if !ours {
 		if before != after && !strings.HasPrefix(before, "somebody@cdkd") || body != nil {
 			w.violate("nobody takes another tool's lock", "the lock of %s becomes %q", before, after)
@@ -308,7 +309,7 @@ func (w *world) deleteOutlivedItsLock(physicalID string) bool {
 // leftByDeadProcess reports whether a lock's holder died after finishing its run but before releasing the lock. With --local and --direct,
 // no scheduled job removes such a lock. The next run takes it over instead.
 func (w *world) leftByDeadProcess(lock state.StandingLock) bool {
-	runID, ours := state.RunOfOwner(lock.Owner)
+	runID, ours := layout.RunOfOwner(lock.Owner)
 	if !ours || !w.local || w.s.phase != phaseFaults {
 		return false
 	}

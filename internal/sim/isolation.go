@@ -137,7 +137,7 @@ func (w *world) mayLock(p *process, r permissions, f stackFile) bool {
 // leftByClosedRun reports whether a lock was left by a closed run in one of r's accounts. A run releases such a lock if it protects a
 // claim that the run needs.
 func (w *world) leftByClosedRun(r permissions, lock []byte) bool {
-	runID, _ := state.RunOfOwner(ownerIn(lock))
+	runID, _ := layout.RunOfOwner(ownerIn(lock))
 	h, err := w.log.Header(context.Background(), runID)
 	return err == nil && h.Status == runlog.StatusClosed && r.inAccount(h.Stack.Account)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -29,7 +30,7 @@ func (w *world) removeLock(s *stack) bool {
 	}
 	w.s.note("somebody", "force-unlock", s.id()+" "+held.Owner)
 	w.forced[s.id()] = true
-	if runID, ours := state.RunOfOwner(held.Owner); ours {
+	if runID, ours := layout.RunOfOwner(held.Owner); ours {
 		w.removedLocks[runID] = true
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status != runlog.StatusClosed {
 			w.s.met[LostLock] = true
@@ -62,7 +63,7 @@ func (w *world) guardsMove(s *stack, held state.StandingLock) bool {
 	if !w.legacy || s.env.region != second.region {
 		return false
 	}
-	runID, _ := state.RunOfOwner(held.Owner)
+	runID, _ := layout.RunOfOwner(held.Owner)
 	h, err := w.log.Header(context.Background(), runID)
 	return err == nil && h.Stack.Account == account && (s.env == second || w.tenant(s.name, s.env.region) == second.account)
 }

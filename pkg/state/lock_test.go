@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/race"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 const (
@@ -371,12 +372,12 @@ func TestOwners(t *testing.T) {
 		if got := Owner(c.caller, c.run); got != c.owner {
 			t.Errorf("Owner(%q, %q) = %q, want %q", c.caller, c.run, got, c.owner)
 		}
-		if run, ours := RunOfOwner(c.owner); run != c.run || !ours {
+		if run, ours := layout.RunOfOwner(c.owner); run != c.run || !ours {
 			t.Errorf("RunOfOwner(%q) = %q, %v", c.owner, run, ours)
 		}
 	}
 	for _, owner := range []string{"", cdkdOwner, "me@host:slipway:", "slipway:r1", "me@host:slipway"} {
-		if run, ours := RunOfOwner(owner); run != "" || ours {
+		if run, ours := layout.RunOfOwner(owner); run != "" || ours {
 			t.Errorf("RunOfOwner(%q) = %q, %v", owner, run, ours)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // LockedError says that somebody else holds a stack's lock.
@@ -52,7 +54,7 @@ func (e *LockedError) Error() string {
 			what, round(e.Now.Sub(until)), stamp(e.Holder.ExpiresAt), unlock)
 	}
 	advice := "wait for it, or, if its owner is dead, run " + unlock
-	if _, ours := RunOfOwner(e.Holder.Owner); ours {
+	if _, ours := layout.RunOfOwner(e.Holder.Owner); ours {
 		// A Slipway command holds the lock, so don't advise a force-unlock. If that command has died, a force-unlock would skip its
 		// recovery. If it is still running, two commands could change the stack at once.
 		advice = "wait for it, or cancel it in the mode or control plane that started it; if it has died, the next deploy there recovers it"
@@ -68,8 +70,8 @@ func holder(l StandingLock) string {
 		return "an unreadable lock file"
 	}
 	owner := clip(Printable(l.Owner))
-	if runID, ours := RunOfOwner(l.Owner); ours {
-		owner = clip(Printable(l.Owner[:len(l.Owner)-len(ownerMark)-len(runID)])) + " (run " + Printable(runID) + ")"
+	if runID, ours := layout.RunOfOwner(l.Owner); ours {
+		owner = clip(Printable(l.Owner[:len(l.Owner)-len(layout.OwnerMark)-len(runID)])) + " (run " + Printable(runID) + ")"
 	}
 	owner = cmp.Or(owner, "an unknown owner")
 	if op := clip(Printable(l.Operation)); op != "" {

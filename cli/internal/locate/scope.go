@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -156,7 +157,7 @@ func (s Scope) lockingRun(ctx context.Context, states stackstate.Bucket, name st
 		return ""
 	}
 	lock, err := states.Of(locked[0]).ReadLock(ctx)
-	if runID, ours := state.RunOfOwner(lock.Owner); err == nil && ours {
+	if runID, ours := layout.RunOfOwner(lock.Owner); err == nil && ours {
 		return runID
 	}
 	return ""

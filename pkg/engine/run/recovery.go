@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -184,7 +185,7 @@ func (e *Engine) displaceLockHolder(ctx context.Context, held state.StandingLock
 }
 
 func (e *Engine) recoverHolder(ctx context.Context, held state.StandingLock, stop bool) (free bool, wait int, err error) {
-	runID, ours := state.RunOfOwner(held.Owner)
+	runID, ours := layout.RunOfOwner(held.Owner)
 	if !ours || held.Unreadable {
 		return false, 0, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -63,7 +64,7 @@ func (e *Engine) tryRecoveryForRollback(ctx context.Context, req request.Request
 		return nil, 0, err
 	}
 
-	holder, ours := state.RunOfOwner(held.Owner)
+	holder, ours := layout.RunOfOwner(held.Owner)
 	if ours && holder == req.RunID {
 		return nil, 0, nil
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -105,7 +105,7 @@ func Describe(list []Wait, describe func(Wait) string) string {
 // WhyStillLocked returns a sentence about the waits that the stopping holder of a lock keeps, which name the way out. It returns "" if there
 // are none, or if they can't be read.
 func WhyStillLocked(ctx context.Context, log Log, owner string) string {
-	runID, ours := state.RunOfOwner(owner)
+	runID, ours := layout.RunOfOwner(owner)
 	if !ours {
 		return ""
 	}

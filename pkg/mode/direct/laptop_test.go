@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -236,7 +237,7 @@ func (l *laptop) withHolder(f func(p plane.Plane, runID string) error) error {
 		if state.IsNotFound(err) {
 			return nil
 		}
-		runID, _ := state.RunOfOwner(held.Owner)
+		runID, _ := layout.RunOfOwner(held.Owner)
 		return cmp.Or(err, f(p, runID))
 	})
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -210,7 +211,7 @@ func (p *Plane) checkLocks(ctx context.Context, runID string) error {
 
 // hasEnded reports whether the holder of a lock is known to be a run without a process.
 func (p *Plane) hasEnded(ctx context.Context, held state.StandingLock) bool {
-	runID, ours := state.RunOfOwner(held.Owner)
+	runID, ours := layout.RunOfOwner(held.Owner)
 	if !ours {
 		return false
 	}

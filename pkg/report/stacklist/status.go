@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -37,7 +38,7 @@ func StatusAfter(h runlog.Header, abandoned bool) string {
 
 // statusOf returns the status of a stack that has state. It is "" if the stack's history can't be read.
 func statusOf(ctx context.Context, files stackstate.Files, log stackstate.Runs, e Entry) string {
-	if runID, ours := state.RunOfOwner(e.LockedBy); ours {
+	if runID, ours := layout.RunOfOwner(e.LockedBy); ours {
 		if h, err := log.Header(ctx, runID); err == nil && Deploys(h.Command) {
 			return StatusAfter(h, false)
 		}

@@ -241,7 +241,7 @@ func (b Bucket) lockAccount(ctx context.Context, name, region string) (string, e
 	if err != nil {
 		return "", err
 	}
-	runID, _ := state.RunOfOwner(held.Owner)
+	runID, _ := layout.RunOfOwner(held.Owner)
 	return b.runAccount(ctx, runID)
 }
 

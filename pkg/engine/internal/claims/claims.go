@@ -202,7 +202,7 @@ func (s Store) status(ctx context.Context, h Claimant) (_ *state.StandingLock, c
 	if err != nil && !state.IsNotFound(err) {
 		return nil, false, err
 	}
-	if runID, _ := state.RunOfOwner(lock.Owner); runID == h.RunID || lock.Unreadable {
+	if runID, _ := layout.RunOfOwner(lock.Owner); runID == h.RunID || lock.Unreadable {
 		return &lock, true, nil
 	}
 	journal, _, err := files.LoadJournal(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -115,7 +116,7 @@ func (l Locker) Waiting(ctx context.Context, result Result) runlog.Waiting {
 		return why
 	}
 	why.Reason = "the lock is held by " + result.Held.Standing.Who()
-	if runID, ours := state.RunOfOwner(result.Held.Standing.Owner); ours {
+	if runID, ours := layout.RunOfOwner(result.Held.Standing.Owner); ours {
 		if h, err := l.Header(ctx, runID); err == nil && h.Status != runlog.StatusClosed {
 			why.Run = runID
 		}

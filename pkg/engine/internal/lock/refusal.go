@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
@@ -61,7 +62,7 @@ func (l Locker) holdingRun(ctx context.Context, held *state.LockedError) (runID 
 	if held == nil {
 		return "", nil
 	}
-	runID, ours := state.RunOfOwner(held.Holder.Owner)
+	runID, ours := layout.RunOfOwner(held.Holder.Owner)
 	if !ours {
 		return "", nil
 	}

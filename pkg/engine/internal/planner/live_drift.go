@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -174,7 +175,7 @@ func (d *deployment) checkBusy(ctx context.Context, c *checkedStack) error {
 	if state.IsNotFound(err) {
 		return nil
 	}
-	if holder, _ := state.RunOfOwner(lock.Owner); err != nil || holder == d.req.RunID { // The deployment locks the stacks of its moves.
+	if holder, _ := layout.RunOfOwner(lock.Owner); err != nil || holder == d.req.RunID { // The deployment locks the stacks of its moves.
 		return err
 	}
 	c.busy = true

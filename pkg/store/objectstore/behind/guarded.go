@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -41,7 +41,7 @@ func (g *guard) holder() string {
 		return ""
 	}
 
-	runID, _ := state.RunOfOwner(lock.Owner)
+	runID, _ := layout.RunOfOwner(lock.Owner)
 	return runID
 }
 
