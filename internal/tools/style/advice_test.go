@@ -8,14 +8,15 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
-// mayPasteStacks lists the files that can't import package addrs. Their callers pass them a whole address.
+// mayPasteStacks lists the files whose callers pass them a whole address.
 var mayPasteStacks = []string{"pkg/state/handover.go", "pkg/state/locked.go"}
 
-// spellsReleases is the only file that may write the arguments of `state rm` and `import`.
-const spellsReleases = "pkg/engine/tasks/advice.go"
+// spellReleases lists the only files that may write the arguments of `state rm` and `import`.
+var spellReleases = []string{"pkg/engine/tasks/advice.go", "pkg/resource/addrs/command.go"}
 
 // In the text of a message, these stand for a call of addrs.InCommand, and for any other value that is only known at run time.
 const address, pasted = "\x01", "\x00"
@@ -67,8 +68,8 @@ func TestNoMessagePastesAStackIntoACommand(t *testing.T) {
 			t.Errorf("%s pastes a stack into a command, want it concatenated from addrs.InCommand", positions.Position(n.Pos()))
 		}
 		for _, n := range commandsMatching(file, spellsRelease) {
-			if path != spellsReleases {
-				t.Errorf("%s spells a release or an import, want a function of %s", positions.Position(n.Pos()), spellsReleases)
+			if !slices.Contains(spellReleases, path) {
+				t.Errorf("%s spells a release or an import, want a function of %s", positions.Position(n.Pos()), strings.Join(spellReleases, " or "))
 			}
 		}
 	})

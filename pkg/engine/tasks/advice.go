@@ -16,12 +16,6 @@ import (
 // This file spells the state commands that messages advise. Each is in backquotes, so that the command line adds the flags of the user's
 // mode.
 
-// RemoveCommand returns the command that removes resources from a stack's state. A name is a logical ID, or the physical ID of a resource
-// that is no longer in use. Without names, the command removes the whole state. Flags may follow the names.
-func RemoveCommand(stack addrs.StackRef, names ...string) string {
-	return "`slipway state rm " + addrs.InCommand(stack) + shellWords(names) + "`"
-}
-
 // ImportCommand returns the command that imports resources into a stack, which may be a nested one.
 func ImportCommand(stack addrs.StackRef, resources ...Finding) string {
 	_, nested, _ := strings.Cut(stack.Name+"~", "~")
@@ -29,12 +23,12 @@ func ImportCommand(stack addrs.StackRef, resources ...Finding) string {
 	for _, r := range resources {
 		flags = append(flags, "--resource", strings.ReplaceAll(nested, "~", "/")+r.LogicalID+"="+r.PhysicalID)
 	}
-	return "`slipway import " + addrs.InCommand(addrs.Outermost(stack)) + shellWords(flags) + "`"
+	return "`slipway import " + addrs.InCommand(addrs.Outermost(stack)) + texts.ShellWords(flags) + "`"
 }
 
 // DriftCommand returns the command that checks a stack for drift. A nested stack is checked with its parent.
 func DriftCommand(stack addrs.StackRef, flags ...string) string {
-	return "`slipway drift " + addrs.InCommand(addrs.Outermost(stack)) + shellWords(flags) + "`"
+	return "`slipway drift " + addrs.InCommand(addrs.Outermost(stack)) + texts.ShellWords(flags) + "`"
 }
 
 // MoveCommand returns the command that makes the move of a link. from is the link's source, as --move takes it. The command selects the
@@ -51,7 +45,7 @@ func MoveCommand(l moves.Link, from string) string {
 // assets. The stacks are in one account and region.
 func WarningOfCDKStorage(stacks []addrs.StackRef, flags ...string) string {
 	return "`cdk gc` would delete the assets that stay in the storage of cdk bootstrap until you run `slipway deploy " + addrs.InCommand(stacks...) +
-		" --exclusively --use-cdk-bootstrap-assets=false" + shellWords(flags) + "`"
+		" --exclusively --use-cdk-bootstrap-assets=false" + texts.ShellWords(flags) + "`"
 }
 
 // AdviceForDeleted returns the way out for resources that the state has and AWS does not. For a store that can have backups, it begins
@@ -78,7 +72,7 @@ func AdviceForDeletedBeforeMoves(stack addrs.StackRef, sources map[string]moves.
 		}
 	}
 	remove := strings.Join(collections.Map(slices.Sorted(maps.Keys(ids)), func(name string) string {
-		return RemoveCommand(addrs.StackRef{Account: stack.Account, Region: stack.Region, Name: name}, ids[name]...)
+		return addrs.RemoveCommand(addrs.StackRef{Account: stack.Account, Region: stack.Region, Name: name}, ids[name]...)
 	}), " and ")
 	if len(stores) == 0 {
 		return "To recreate what was deleted, run " + remove + " and deploy again."
@@ -112,9 +106,4 @@ func (r DriftReport) Advice() string {
 		sentences = append(sentences, s.AdviceForDeleted())
 	}
 	return texts.JoinNonEmpty(" ", sentences...)
-}
-
-// shellWords returns the words quoted for a shell, each after a space.
-func shellWords(words []string) string {
-	return strings.Join(collections.Map(words, func(word string) string { return " " + texts.ForShell(word) }), "")
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -157,7 +156,7 @@ func (o *operation) locate(ctx context.Context) error {
 	default:
 		return failure("NoStack", "the resource's CloudFormation stack no longer exists, and CloudFormation can't import %s: "+
 			"remove %s from the state with %s", o.req.Type, o.req.PhysicalID,
-			tasks.RemoveCommand(addrs.StackRef{Account: o.req.Account, Region: o.req.Region, Name: o.req.Stack}, o.req.LogicalID))
+			addrs.RemoveCommand(addrs.StackRef{Account: o.req.Account, Region: o.req.Region, Name: o.req.Stack}, o.req.LogicalID))
 	}
 	return nil
 }

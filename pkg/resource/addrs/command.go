@@ -37,3 +37,9 @@ func NamesOtherAccount(words []string, account string) bool {
 		return named != "" && named != account
 	})
 }
+
+// RemoveCommand returns the command that removes resources from a stack's state. A name is a logical ID, or the physical ID of a resource
+// that is no longer in use. Without names, the command removes the whole state. Flags may follow the names.
+func RemoveCommand(stack StackRef, names ...string) string {
+	return "`slipway state rm " + InCommand(stack) + texts.ShellWords(names) + "`"
+}

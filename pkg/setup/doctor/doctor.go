@@ -25,7 +25,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	cfnclient "github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -239,7 +238,7 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 		if provider.IsNotFound(err) {
 			stack := addrs.StackRef{Account: x.account, Region: d.Region, Name: bootstrap.StackName(x.Plane)}
 			x.addCheck(name, finding.Failed, id+" ("+r.ResourceType+") is gone",
-				"Run "+tasks.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
+				"Run "+addrs.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
 			drifted++
 			continue
 		}

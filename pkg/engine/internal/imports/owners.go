@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -72,7 +71,7 @@ func (a *Adopter) Own(ctx context.Context, d *draft.Stack, id string, r *state.R
 		for _, o := range a.owners[key] {
 			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan STACK RESOURCE`."
 			if o.Unused {
-				next = "Release it with " + tasks.RemoveCommand(addrs.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID) + ", then import it."
+				next = "Release it with " + addrs.RemoveCommand(addrs.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID) + ", then import it."
 			}
 			if !o.Unused || o.Ref != here {
 				return d.Refusal("resource_owned", id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)

@@ -15,10 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/imports"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -167,7 +167,7 @@ func checkSteady(d *draft.Stack, old *cfn.Stack) error {
 	switch {
 	case d.Working.Persisted != nil:
 		return d.Refusal("stack_exists", "", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation",
-			stackgroup.DataOf(d.Working.Persisted).Sentence()+" Destroy it, or remove its state with "+tasks.RemoveCommand(d.StackRef)+".")
+			stackgroup.DataOf(d.Working.Persisted).Sentence()+" Destroy it, or remove its state with "+addrs.RemoveCommand(d.StackRef)+".")
 	case old == nil:
 		return d.Refusal("stack_not_found", "", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
 	case !old.Steady():

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -177,7 +178,7 @@ func (h *handover) step(ctx context.Context, name string, next exportStep) (bool
 
 func (h *handover) foreign(s *cfn.Stack) error {
 	return h.root.Refusal("cloudformation_stack_changed", "", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
-		"If it has the resources, remove Slipway's state with "+tasks.RemoveCommand(h.root.StackRef, "--force")+".")
+		"If it has the resources, remove Slipway's state with "+addrs.RemoveCommand(h.root.StackRef, "--force")+".")
 }
 
 // finish updates the stack to the app's own template.

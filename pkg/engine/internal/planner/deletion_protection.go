@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -135,7 +135,7 @@ func (c *planning) adviseOnProtection(change diff.Change, r *state.Resource) str
 	case c.req.Options.DeleteRetained && !unused && diff.Retained(r.DeletionPolicy):
 		return inApp + withoutOption
 	case unused:
-		return inAWS + "To retain the resource, run " + tasks.RemoveCommand(c.stack.StackRef, change.Leftover) + "."
+		return inAWS + "To retain the resource, run " + addrs.RemoveCommand(c.stack.StackRef, change.Leftover) + "."
 	case c.req.Options.DeleteRetained:
 		return inApp + "To retain the resource, deploy it with RemovalPolicy.RETAIN, and pass --delete-retained=false."
 	}

@@ -19,7 +19,7 @@ import (
 
 // adviceForNewType is for a resource that gets another type, as when the CDK's Table becomes a TableV2.
 func adviceForNewType(stack addrs.StackRef, oldID, newID, physicalID string) string {
-	return "To keep the resource and its data under the new type, run " + tasks.RemoveCommand(stack, oldID) + " and " +
+	return "To keep the resource and its data under the new type, run " + addrs.RemoveCommand(stack, oldID) + " and " +
 		tasks.ImportCommand(stack, tasks.Finding{LogicalID: newID, PhysicalID: physicalID}) + "."
 }
 
@@ -104,7 +104,7 @@ func (p *Stack) adviceForRestored(n newName, physicalID string) string {
 		return ""
 	}
 	id := n.change.LogicalID
-	return "If you have restored your data to " + n.text + ", run " + tasks.RemoveCommand(p.ref(), id) + " and " +
+	return "If you have restored your data to " + n.text + ", run " + addrs.RemoveCommand(p.ref(), id) + " and " +
 		tasks.ImportCommand(p.ref(), tasks.Finding{LogicalID: id, PhysicalID: physicalID}) +
 		", and deploy again. The old resource stays in AWS. To get a new one instead, give it another name."
 }

@@ -7,11 +7,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
@@ -37,7 +37,7 @@ func (c *comparison) warnOfReleased() (diags diag.Diagnostics) {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the handler of " + change.LogicalID + " gets a Delete, which may affect " + left,
 				Detail: "that resource was moved or released without this custom resource",
-				Next:   "To send no Delete, release it with " + tasks.RemoveCommand(c.stack.StackRef, change.LogicalID) + ".",
+				Next:   "To send no Delete, release it with " + addrs.RemoveCommand(c.stack.StackRef, change.LogicalID) + ".",
 			})
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -54,7 +53,7 @@ func (c *comparison) checkPreview(ctx context.Context) (diags diag.Diagnostics, 
 		id := touched[key].LogicalID
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Summary: key + " is no longer the resource that the preview has created",
-			Next: "Run " + tasks.RemoveCommand(c.stack.StackRef, id) + ", and put the preview's name into the resource's name.",
+			Next: "Run " + addrs.RemoveCommand(c.stack.StackRef, id) + ", and put the preview's name into the resource's name.",
 		})
 	}
 	return diags, err

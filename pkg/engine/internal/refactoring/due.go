@@ -234,7 +234,7 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 			return nil, err
 		}
 		release := func(r moves.Resource) string {
-			return tasks.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
+			return addrs.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
 		}
 		commands := release(c.source)
 		if arrived {

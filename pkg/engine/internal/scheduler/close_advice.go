@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -105,7 +106,7 @@ func warnOfFailedDeletes(h *runlog.Header, ops map[string]runlog.Op, ws *working
 		Severity: diag.Warning, Code: codes.DeleteFailed, Stack: h.Stack.Name, LogicalID: ids[0],
 		Summary: "the stack keeps what could not be deleted: " + texts.FirstFew(collections.SortUnique(ids), maxNamed),
 		Next: "Correct the cause, and run the command again. If a delete can't succeed, first run " +
-			tasks.RemoveCommand(h.Stack, collections.SortUnique(names)...) + ", which leaves the resource in AWS.",
+			addrs.RemoveCommand(h.Stack, collections.SortUnique(names)...) + ", which leaves the resource in AWS.",
 	})
 }
 

@@ -8,10 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -89,7 +89,7 @@ func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, 
 
 		next := "The next deploy or destroy deletes it, and shows that in its plan."
 		if !pinned || ws.CleanupWasRefused(old.LogicalID, old.Resource) {
-			next += " To keep it, run " + tasks.RemoveCommand(h.Stack, old.Resource.PhysicalID) + "."
+			next += " To keep it, run " + addrs.RemoveCommand(h.Stack, old.Resource.PhysicalID) + "."
 		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 			Severity: diag.Warning, Code: "resource_left_over", Stack: h.Stack.Name, LogicalID: old.LogicalID,

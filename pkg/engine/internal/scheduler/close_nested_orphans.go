@@ -9,11 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -42,7 +42,7 @@ func warnOfNestedOrphans(h *runlog.Header, ws *workingstate.State) {
 		Severity: diag.Warning, Code: "nested_stack_has_orphans", Stack: h.Stack.Name,
 		Summary: "the rollback has left " + texts.Plural(len(ws.Record.Orphans), "retained resource") + " of the nested stack in AWS",
 		Detail:  "the next deploy that creates the nested stack uses its retained resources again, where it can",
-		Next:    "If you drop the nested stack, release them with " + tasks.RemoveCommand(h.Stack, "--force") + ", and delete them by hand.",
+		Next:    "If you drop the nested stack, release them with " + addrs.RemoveCommand(h.Stack, "--force") + ", and delete them by hand.",
 	})
 }
 

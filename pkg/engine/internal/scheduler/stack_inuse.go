@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -27,7 +27,7 @@ func (s *StackTurn) prepareForInUse(ctx context.Context, in *runstore.OperationI
 		if plan.RoleOf(planned.ID).Old {
 			name = r.PhysicalID
 		}
-		in.InUseAdvice = "If the delete can't succeed, cancel the run and run " + tasks.RemoveCommand(s.Header.Stack, name) +
+		in.InUseAdvice = "If the delete can't succeed, cancel the run and run " + addrs.RemoveCommand(s.Header.Stack, name) +
 			", which leaves the resource in AWS."
 	}
 

@@ -47,7 +47,7 @@ func (r *removal) stack(ctx context.Context, st *Stack) error {
 		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
 			parent := addrs.StackRef{Account: st.Account, Region: st.Region, Name: st.Name[:i]}
 			return st.Refusal("stack_is_nested", "", "stack "+st.Name+" is a resource of another one",
-				"Run "+tasks.RemoveCommand(parent, st.Name[i+1:])+", or pass --force.")
+				"Run "+addrs.RemoveCommand(parent, st.Name[i+1:])+", or pass --force.")
 		}
 		if st.Damage != nil {
 			return st.Refusal("state_damaged", "", "the state is damaged, so its resources can't be shown",

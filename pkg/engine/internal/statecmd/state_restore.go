@@ -142,7 +142,7 @@ func (r *restoration) checkNested(ctx context.Context) error {
 			r.Note(diag.Diagnostic{
 				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name, LogicalID: id,
 				Summary: "the version does not have the nested stack " + inner.Name + ", whose state remains",
-				Next:    "If the app no longer has it, delete its resources and run " + tasks.RemoveCommand(inner.StackRef, "--force") + ".",
+				Next:    "If the app no longer has it, delete its resources and run " + addrs.RemoveCommand(inner.StackRef, "--force") + ".",
 			})
 		}
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -196,7 +195,7 @@ func orphanWarning(stack addrs.StackRef, o state.Orphan, why string) diag.Diagno
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.OrphanRetained, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
-		Detail:  why, Next: "If you don't need it, delete it by hand and release it with " + tasks.RemoveCommand(stack, o.Resource.PhysicalID) + ".",
+		Detail:  why, Next: "If you don't need it, delete it by hand and release it with " + addrs.RemoveCommand(stack, o.Resource.PhysicalID) + ".",
 	}
 }
 
