@@ -17,7 +17,7 @@ import (
 
 // roleFlag is the pflag.Value of --role-arn, which can be given several times. Its Type method still returns "string", as in earlier
 // releases.
-type roleFlag struct{ g *globalFlags }
+type roleFlag struct{ g *GlobalFlags }
 
 func (f roleFlag) Type() string   { return "string" }
 func (f roleFlag) String() string { return strings.Join(f.g.roleARNs(), ",") }
@@ -36,14 +36,14 @@ func (f roleFlag) Set(role string) error {
 	return nil
 }
 
-func (g *globalFlags) roleARNs() []string {
+func (g *GlobalFlags) roleARNs() []string {
 	if g.RoleARN == "" {
 		return nil
 	}
 	return append([]string{g.RoleARN}, g.MoreRoleARNs...)
 }
 
-func (g *globalFlags) checkRoles() error {
+func (g *GlobalFlags) checkRoles() error {
 	if g.RoleARN != "" && !g.Direct && !g.withoutMode {
 		return usage("--role-arn needs --direct", "A control plane's policy chooses the roles, and the simulated AWS has none.")
 	}
@@ -61,7 +61,7 @@ func (g *globalFlags) checkRoles() error {
 	return nil
 }
 
-func (g *globalFlags) checkAccounts(getenv func(string) string) error {
+func (g *GlobalFlags) checkAccounts(getenv func(string) string) error {
 	from := "--account"
 	if g.Account == "" {
 		g.Account = getenv(locate.AccountVariable)
@@ -80,7 +80,7 @@ func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 var stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 
 // scopeOf returns the account and region that a command's flags select.
-func scopeOf(cmd *cobra.Command, g *globalFlags) locate.Scope {
+func scopeOf(cmd *cobra.Command, g *GlobalFlags) locate.Scope {
 	s := locate.Scope{Account: g.Account, Region: explicitRegion(cmd, g), StateAccount: g.StateAccount}
 	// A control plane admits --state-account only if the caller's rule allows that option. So --account implies it only in the other modes.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)

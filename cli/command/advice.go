@@ -22,7 +22,7 @@ import (
 func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
 		if root.Result != runlog.ResultSucceeded && !root.Failure.HasCode(codes.Rejected) && !root.Failure.HasCode(codes.Superseded) {
-			pr.streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
+			pr.Streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
 		}
 		return
 	}
@@ -34,9 +34,9 @@ func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 	if root.Command == runlog.CommandRollback || slices.ContainsFunc(stacks, func(h runlog.Header) bool { return plan.Phase(h.Phase) == plan.PhaseRollback }) {
 		saved = "The completed changes and reverts are saved."
 	}
-	pr.streams.Notice("Stopped: %s. %s", root.Failure.Summary, saved)
+	pr.Streams.Notice("Stopped: %s. %s", root.Failure.Summary, saved)
 	for _, way := range cancellationAdvice(root, stacks) {
-		pr.streams.Notice("%s", way)
+		pr.Streams.Notice("%s", way)
 	}
 }
 
@@ -77,7 +77,7 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
 }
 
 // homeOf returns the default account and region in which a command with these flags looks for a stack.
-func homeOf(ctx context.Context, plane plane.Plane, g *globalFlags) (home locate.Home, err error) {
+func homeOf(ctx context.Context, plane plane.Plane, g *GlobalFlags) (home locate.Home, err error) {
 	home.Account, home.Region, err = plane.Identity(ctx)
 	home.Account = cmp.Or(g.Account, home.Account)
 	if plane.Capabilities().Reports != nil {

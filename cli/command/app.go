@@ -25,12 +25,12 @@ import (
 func newApp(inv *invocation, templateStack string) *cdkapp.App {
 	g := inv.global
 	return &cdkapp.App{
-		Streams: inv.streams, Clock: inv.clock, Verbose: g.Verbose, JSON: inv.json, AtPrompt: inv.atPrompt,
+		Streams: inv.Streams, Clock: inv.Clock, Verbose: g.Verbose, JSON: inv.json, AtPrompt: inv.atPrompt,
 		Account: g.Account, Region: g.Region, TemplateStack: templateStack, Lease: g.assembly, Took: inv.waited.addSynthesis,
 		Validated: inv.waited.addValidation, SaltsPreviews: !g.Local && !g.Direct,
 		Configure: func(opts *synth.Options, plane plane.Plane) {
-			g.cdk.applyTo(opts, inv.getenv)
-			setLookups(inv.streams, opts, plane, *g)
+			g.cdk.applyTo(opts, inv.Getenv)
+			setLookups(inv.Streams, opts, plane, *g)
 		},
 	}
 }

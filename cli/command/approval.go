@@ -44,7 +44,7 @@ func (c *change) warnOfIgnoredLevel() {
 		return
 	}
 
-	c.streams.Diagnostics(diag.Diagnostics{{
+	c.Streams.Diagnostics(diag.Diagnostics{{
 		Severity: diag.Warning, Code: "approval_level_ignored", Summary: "--require-approval " + level + " has no effect",
 		Detail: "--yes approves every change, whatever its level",
 		Next:   "Leave out --yes, unless you have reviewed this plan. The deploy then stops only at the level " + level + ".",
@@ -53,7 +53,7 @@ func (c *change) warnOfIgnoredLevel() {
 
 // duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.
 func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []addrs.StackRef) {
-	attended := c.streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
+	attended := c.Streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
 	for _, v := range list {
 		if v.Duplicate && attended {
 			stacks = append(stacks, plan.StackOf(v))
@@ -64,7 +64,7 @@ func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []addrs.Stac
 
 func (c *change) approveDuplicates(ctx context.Context, p planned, stacks []addrs.StackRef) error {
 	names := collections.Map(stacks, func(s addrs.StackRef) string { return s.Name })
-	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. %s takes over the original instead.",
+	c.Streams.Notice("This creates a second copy of %s, which CloudFormation manages. %s takes over the original instead.",
 		locate.Abridged(names), "`slipway migrate "+addrs.InCommand(stacks...)+"`")
 	return c.approve(ctx, p)
 }

@@ -24,7 +24,7 @@ type backend struct {
 
 func newBackend(inv *invocation, plane plane.Plane) *backend {
 	b := &backend{invocation: inv, plane: plane}
-	b.selector = &locate.Selector{Streams: inv.streams, Plane: plane, Scope: scopeOf(inv.cmd, inv.global)}
+	b.selector = &locate.Selector{Streams: inv.Streams, Plane: plane, Scope: scopeOf(inv.cmd, inv.global)}
 	b.addresses = &locate.Addresses{Selector: b.selector, App: inv.app, AppFlags: inv.addressFlags, Pull: b.pull, Purpose: purposeOf(inv.cmd)}
 	return b
 }
@@ -57,12 +57,12 @@ func (inv *invocation) connect(ctx context.Context) (*backend, error) {
 }
 
 // connectWith is like connect, for a command that chooses the mode itself.
-func (inv *invocation) connectWith(ctx context.Context, g globalFlags) (*backend, error) {
-	plane, err := inv.open(ctx, g)
+func (inv *invocation) connectWith(ctx context.Context, g GlobalFlags) (*backend, error) {
+	plane, err := inv.Open(ctx, g)
 	if err != nil {
 		return nil, markIfModeNeeded(err)
 	}
-	b := newBackend(inv, resume.Wrap(plane, func(message string) { inv.streams.Notice("%s", message) }))
+	b := newBackend(inv, resume.Wrap(plane, func(message string) { inv.Streams.Notice("%s", message) }))
 	can := b.plane.Capabilities()
 	if b.selector.Home, err = homeOf(ctx, b.plane, &g); err != nil {
 		b.close(&err)
@@ -75,7 +75,7 @@ func (inv *invocation) connectWith(ctx context.Context, g globalFlags) (*backend
 		inv.mode = inv.mode.WithLocksIn(can.StateBucket)
 	}
 	if can.WatchUploads != nil {
-		can.WatchUploads(func() (func(done, total int64), func()) { return inv.streams.Upload(inv.clock.Now) })
+		can.WatchUploads(func() (func(done, total int64), func()) { return inv.Streams.Upload(inv.Clock.Now) })
 	}
 	return b, nil
 }
@@ -139,6 +139,6 @@ func (b *backend) awaitSetupChecks(ctx context.Context) error {
 		return nil
 	}
 	found, err := wait(ctx)
-	b.streams.Diagnostics(found)
+	b.Streams.Diagnostics(found)
 	return err
 }

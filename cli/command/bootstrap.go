@@ -167,7 +167,7 @@ func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 		f.unattended = true
 		return bootstrapAWS(ctx, inv, f)
 	}
-	if err := offerStorageOnly(ctx, inv.streams, *inv.global, f); err != nil {
+	if err := offerStorageOnly(ctx, inv.Streams, *inv.global, f); err != nil {
 		return err
 	}
 	choseDirect, err := chooseWhatToBootstrap(ctx, inv, f)
@@ -203,7 +203,7 @@ type installation struct {
 
 // newInstallation reads the control plane's name and parameters from the command line.
 func newInstallation(inv *invocation, f *bootstrapFlags) (*installation, error) {
-	in := &installation{streams: inv.streams, clock: inv.clock, f: f, parameters: map[string]string{}}
+	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f, parameters: map[string]string{}}
 	for _, p := range f.Parameters {
 		name, value, ok := strings.Cut(p, "=")
 		if !ok || name == "" {
@@ -267,7 +267,7 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 // bootstrapAccount sets up what the flags ask for in the account of the credentials.
 func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (err error) {
 	g := *inv.global
-	in := &installation{streams: inv.streams, clock: inv.clock, f: f}
+	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f}
 	if !f.BucketOnly {
 		if in, err = newInstallation(inv, f); err != nil {
 			return err
@@ -275,7 +275,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	}
 	in.account = account
 	in.region = cfg.Region
-	choice, err := stateBucketChoice(g)
+	choice, err := StateBucketChoice(g)
 	if err != nil {
 		return err
 	}
@@ -287,18 +287,18 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	case err != nil:
 		return cmp.Or(storage.DeniedByOrganization(ctx, s3store.NewClient(cfg, ""), cmp.Or(choice.Bucket, statebucket.DefaultName(account))), err)
 	}
-	inv.streams.Diagnostics(in.bucket.Warnings)
+	inv.Streams.Diagnostics(in.bucket.Warnings)
 	if f.Destroy && absent {
 		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket").WithCode("state_bucket_missing")
 	}
 	if (f.BucketOnly || absent) && !f.unattended {
 		if served, _ := executionrole.ServedBy(ctx, cfg, g.Plane); served != nil { // The bootstrap goes on if the role can't be read.
-			inv.streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
+			inv.Streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
 		}
 	}
 	in.newBucket = absent
 	in.prefix = choice.Prefix
-	objects := &s3store.Store{Client: s3store.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.clock}
+	objects := &s3store.Store{Client: s3store.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.Clock}
 	if !f.BucketOnly {
 		var states *state.Store
 		if !absent {
@@ -359,7 +359,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 			if !f.change.JSON {
 				return nil
 			}
-			return views.WriteJSON(inv.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.role})
+			return views.WriteJSON(inv.Streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.role})
 		}
 	}
 	g.Direct = true
@@ -548,7 +548,7 @@ func (in *installation) roleStack(ctx context.Context, plane plane.Plane) (*asse
 }
 
 // plane sets the name of the control plane. The name comes from the NamePrefix parameter, or else from --plane.
-func (in *installation) plane(g globalFlags) {
+func (in *installation) plane(g GlobalFlags) {
 	if in.parameters["NamePrefix"] == "" {
 		in.parameters["NamePrefix"] = g.Plane
 	}

@@ -31,11 +31,11 @@ type operator struct {
 func (o operator) run(code int, line string, says ...string) string {
 	o.Helper()
 	var out, errs bytes.Buffer
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: clock.Real{}, open: openPlane,
+	env := &Environment{
+		Streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
+		Getenv:  func(string) string { return "" }, Clock: clock.Real{}, Open: OpenPlane,
 	}
-	got := execute(o.Context(), env, append(strings.Fields(line), "--local", "--local-dir", o.dir))
+	got := Run(o.Context(), env, append(strings.Fields(line), "--local", "--local-dir", o.dir))
 	all := out.String() + errs.String()
 	if got != code {
 		o.Fatalf("%s: exit code %d, want %d:\n%s", line, got, code, all)
@@ -81,7 +81,7 @@ type shownResource struct {
 func (o operator) resource(stack, id string) shownResource {
 	o.Helper()
 	var rec struct{ Resources map[string]shownResource }
-	if err := json.Unmarshal([]byte(o.run(exitDone, "state show --json "+stack)), &rec); err != nil {
+	if err := json.Unmarshal([]byte(o.run(ExitDone, "state show --json "+stack)), &rec); err != nil {
 		o.Fatal(err)
 	}
 	return rec.Resources[id]
@@ -97,7 +97,7 @@ func TestTheExecutionRoleHasTheBoundaryAndBothStacksAreProtected(t *testing.T) {
 		flags string
 		want  any
 	}{{powerUser + " --parameter PermissionsBoundaryArn=" + boundary, boundary}, {"", boundary}, {" --parameter PermissionsBoundaryArn=", nil}} {
-		o.run(exitDone, install+step.flags)
+		o.run(ExitDone, install+step.flags)
 		if got := o.resource("SlipwayExecutionRole", "Role").Properties["PermissionsBoundary"]; got != step.want {
 			t.Errorf("with %q the boundary is %v", step.flags, got)
 		}
@@ -112,9 +112,9 @@ func TestTheExecutionRoleHasTheBoundaryAndBothStacksAreProtected(t *testing.T) {
 		t.Errorf("writing the admission policy is not denied by %s: %v", text, err)
 	}
 	for _, stack := range []string{"SlipwayExecutionRole", "SlipwayControlPlane"} {
-		o.run(exitFailed, "destroy --from-state --yes "+stack, "stack "+stack+" is protected against termination")
+		o.run(ExitFailed, "destroy --from-state --yes "+stack, "stack "+stack+" is protected against termination")
 	}
-	o.run(exitDone, install+" --destroy", "3 deleted")
+	o.run(ExitDone, install+" --destroy", "3 deleted")
 }
 
 func TestADowngradeNeedsAFlag(t *testing.T) {
@@ -122,21 +122,21 @@ func TestADowngradeNeedsAFlag(t *testing.T) {
 	install := func(release string) string {
 		return "bootstrap --yes --no-execution-role --assembly " + o.release(release)
 	}
-	o.run(exitDone, install("0.3.0"))
-	o.run(exitDone, install("0.10.0"), "1 updated")
-	o.run(exitFailed, install("0.3.0"), "from 0.10.0 to 0.3.0", "--allow-downgrade")
+	o.run(ExitDone, install("0.3.0"))
+	o.run(ExitDone, install("0.10.0"), "1 updated")
+	o.run(ExitFailed, install("0.3.0"), "from 0.10.0 to 0.3.0", "--allow-downgrade")
 	if value, _ := o.resource("SlipwayControlPlane", "Descriptor").Properties["Value"].(string); !strings.Contains(value, "0.10.0") {
 		t.Errorf("the refused command has changed the descriptor to %s", value)
 	}
-	o.run(exitDone, install("0.3.0")+" --allow-downgrade", "this downgrades", "1 updated")
-	o.run(exitDone, install("0.2.0")+" --destroy")
+	o.run(ExitDone, install("0.3.0")+" --allow-downgrade", "this downgrades", "1 updated")
+	o.run(ExitDone, install("0.2.0")+" --destroy")
 }
 
 // This test follows the procedure in docs/control-plane/operating.md.
 func TestALostTableIsRecreated(t *testing.T) {
 	o := operator{t, t.TempDir()}
 	install := "bootstrap --yes --no-execution-role --assembly " + o.release("0.3.0")
-	o.run(exitDone, install+" --parameter AccountConcurrency=77")
+	o.run(ExitDone, install+" --parameter AccountConcurrency=77")
 	lost := o.resource("SlipwayControlPlane", "Table")
 	plane, err := local.Open(t.Context(), local.Options{Dir: o.dir})
 	if err != nil {
@@ -149,12 +149,12 @@ func TestALostTableIsRecreated(t *testing.T) {
 	if err := errors.Join(err, plane.Close()); err != nil {
 		t.Fatal(err)
 	}
-	o.run(exitFailed, "sandbox show AWS::DynamoDB::Table "+lost.PhysicalID)
-	o.run(exitDone, "state rm SlipwayControlPlane Table --force --yes")
-	o.run(exitDone, install, "1 created")
+	o.run(ExitFailed, "sandbox show AWS::DynamoDB::Table "+lost.PhysicalID)
+	o.run(ExitDone, "state rm SlipwayControlPlane Table --force --yes")
+	o.run(ExitDone, install, "1 created")
 	table := o.resource("SlipwayControlPlane", "Table").PhysicalID
-	o.run(exitDone, "sandbox show AWS::DynamoDB::Table "+table)
-	o.run(exitDone, "sandbox show AWS::SSM::Parameter /slipway/control-plane", table+" 77")
+	o.run(ExitDone, "sandbox show AWS::DynamoDB::Table "+table)
+	o.run(ExitDone, "sandbox show AWS::SSM::Parameter /slipway/control-plane", table+" 77")
 }
 
 func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
@@ -176,7 +176,7 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 		env, _, errs := environmentAt(t, server)
 		inv := newInvocation(env)
 		in, err := newInstallation(inv, &bootstrapFlags{Assembly: c.dir})
-		cfg, unread := awsConfig(t.Context(), globalFlags{})
+		cfg, unread := awsConfig(t.Context(), GlobalFlags{})
 		if err := errors.Join(err, unread, in.findAssembly(t.Context(), inv)); err != nil {
 			t.Fatal(err)
 		}

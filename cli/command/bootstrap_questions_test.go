@@ -22,8 +22,8 @@ func TestBucketOnlyCanNotBeDestroyed(t *testing.T) {
 	server := httptest.NewServer(bareAccount{T: t})
 	defer server.Close()
 	env, _, errs := environmentAt(t, server)
-	code := execute(t.Context(), env, []string{"bootstrap", "--bucket-only", "--destroy", "--yes"})
-	if code != exitFailed || !strings.Contains(errs.String(), "never deletes the state bucket") {
+	code := Run(t.Context(), env, []string{"bootstrap", "--bucket-only", "--destroy", "--yes"})
+	if code != ExitFailed || !strings.Contains(errs.String(), "never deletes the state bucket") {
 		t.Errorf("exit code %d:\n%s", code, errs)
 	}
 }
@@ -45,9 +45,9 @@ func TestBootstrapWithDirectOffersTheStorageAlone(t *testing.T) {
 		"with a role's flags": {direct: true, terminal: true, flags: bootstrapFlags{Policies: []string{"arn:aws:iam::aws:policy/PowerUserAccess"}}},
 	} {
 		env, _, _ := environmentAt(t, server)
-		env.streams.InTerminal = c.terminal
-		env.streams.In = strings.NewReader(cmp.Or(c.answer, "y") + "\n")
-		err := offerStorageOnly(t.Context(), env.streams, globalFlags{Direct: c.direct}, &c.flags)
+		env.Streams.InTerminal = c.terminal
+		env.Streams.In = strings.NewReader(cmp.Or(c.answer, "y") + "\n")
+		err := offerStorageOnly(t.Context(), env.Streams, GlobalFlags{Direct: c.direct}, &c.flags)
 		if err != nil || c.flags.BucketOnly != c.wantOnly || c.flags.Assets != c.wantOnly {
 			t.Errorf("%s: --bucket-only is %t and --assets is %t, %v", name, c.flags.BucketOnly, c.flags.Assets, err)
 		}
@@ -64,9 +64,9 @@ func TestADeniedResponseBucketIsOnlyAWarning(t *testing.T) {
 	}))
 	defer server.Close()
 	env, _, errs := environmentAt(t, server)
-	in := &installation{streams: env.streams, clock: env.clock, f: &bootstrapFlags{}, account: "111122223333", region: "eu-west-1"}
+	in := &installation{streams: env.Streams, clock: env.Clock, f: &bootstrapFlags{}, account: "111122223333", region: "eu-west-1"}
 	in.bucket.Region = "us-east-1"
-	cfg, err := awsConfig(t.Context(), globalFlags{})
+	cfg, err := awsConfig(t.Context(), GlobalFlags{})
 	if err == nil {
 		err = in.prepareResponseBucket(t.Context(), cfg)
 	}

@@ -20,7 +20,7 @@ func addReaderFlags(fs *pflag.FlagSet, r *onboarding.ReadOnly) {
 }
 
 // checkReaders validates the flags of the read-only role.
-func (f *bootstrapFlags) checkReaders(g globalFlags) error {
+func (f *bootstrapFlags) checkReaders(g GlobalFlags) error {
 	switch {
 	case !f.ReadOnly.Requested():
 		return nil

@@ -55,7 +55,7 @@ func applyEnvironmentArgument(cmd *cobra.Command, args []string) error {
 func standsInForCDK(ctx context.Context, inv *invocation, f *bootstrapFlags) bool {
 	given := inv.cmd.Flags().Changed
 	saysMore := f.change.Yes || f.saysWhatToSetUp() || given("plane") || given("plane-region")
-	if !inv.global.Direct || inv.streams.InTerminal || saysMore {
+	if !inv.global.Direct || inv.Streams.InTerminal || saysMore {
 		return false
 	}
 
@@ -87,8 +87,8 @@ func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 			Detail: err.Error(), Next: "Allow iam:GetRole. If none does, you can also run `slipway bootstrap --bucket-only --assets --yes` once.",
 		}}
 	case served != nil:
-		inv.streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
-		inv.streams.Notice("Nothing was created.")
+		inv.Streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
+		inv.Streams.Notice("Nothing was created.")
 		return false, nil
 	}
 
@@ -98,9 +98,9 @@ func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 }
 
 func reportUnchanged(inv *invocation, account, region string, adviseStorage bool) {
-	inv.streams.Notice("Account %s has its state bucket, and --direct needs no control plane. Nothing was changed.", account)
+	inv.Streams.Notice("Account %s has its state bucket, and --direct needs no control plane. Nothing was changed.", account)
 	if adviseStorage {
-		inv.streams.Notice("To create asset storage in %s, run `%s`.", region, storageCommand(region))
+		inv.Streams.Notice("To create asset storage in %s, run `%s`.", region, storageCommand(region))
 	}
 }
 
@@ -111,7 +111,7 @@ func storageCommand(region string) string {
 // prepareFurtherRegion creates the storage of a region that has none, and leaves the state bucket's settings alone. A region with state
 // keeps what it has: its apps may use another qualifier, and new storage would move their assets at the next deploy.
 func prepareFurtherRegion(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string, missing setUp) error {
-	choice, err := stateBucketChoice(*inv.global)
+	choice, err := StateBucketChoice(*inv.global)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func prepareFurtherRegion(ctx context.Context, inv *invocation, f *bootstrapFlag
 	if err != nil {
 		return err
 	}
-	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: account, Clock: inv.clock}
+	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: account, Clock: inv.Clock}
 
 	stacks, err := (&state.Store{Objects: objects, Prefix: choice.Prefix}).List(ctx)
 	if err != nil {
@@ -140,14 +140,14 @@ func prepareFurtherRegion(ctx context.Context, inv *invocation, f *bootstrapFlag
 		return fmt.Errorf("checking that no control plane deploys to account %s: %w", account, err)
 	}
 	if served != nil {
-		inv.streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
-		inv.streams.Notice("Nothing was created.")
+		inv.Streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
+		inv.Streams.Notice("Nothing was created.")
 		return nil
 	}
 
 	f.BucketOnly = true
 	f.Assets = true
-	in := &installation{streams: inv.streams, clock: inv.clock, f: f, account: account, region: cfg.Region, bucket: bucket}
+	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f, account: account, region: cfg.Region, bucket: bucket}
 	if err := in.preview(ctx, cfg, objects); err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func warnIfDenied(inv *invocation, region string, err error) error {
 		return err
 	}
 
-	inv.streams.Diagnostics(diag.Diagnostics{{
+	inv.Streams.Diagnostics(diag.Diagnostics{{
 		Severity: diag.Warning, Code: "asset_storage_not_created", Summary: "the asset storage of " + region + " could not be created",
 		Detail: err.Error(),
 		Next:   "If your stacks have assets, allow " + deniedAction(err) + ", or let an administrator run `" + storageCommand(region) + "` once.",

@@ -35,7 +35,7 @@ func (f *bootstrapFlags) saysWhatToSetUp() bool {
 
 // offerStorageOnly asks a user of --direct whether the storage is enough, and then sets --bucket-only and --assets. It does not ask if a
 // flag shows that a control plane is meant.
-func offerStorageOnly(ctx context.Context, streams *views.Streams, g globalFlags, f *bootstrapFlags) error {
+func offerStorageOnly(ctx context.Context, streams *views.Streams, g GlobalFlags, f *bootstrapFlags) error {
 	if !g.Direct || f.saysWhatToSetUp() {
 		return nil
 	}

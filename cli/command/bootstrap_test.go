@@ -57,7 +57,7 @@ func TestBootstrapRemembersThatThereIsNoExecutionRole(t *testing.T) {
 func TestANewControlPlaneNeedsAChoiceOfItsExecutionRole(t *testing.T) {
 	dir, simulated := planeAssembly(t), t.TempDir()
 	for _, earlier := range [][]string{{"--no-execution-role"}, {"--destroy"}} {
-		if code, out, errs := bootstrapIn(t, dir, simulated, earlier); code != exitDone {
+		if code, out, errs := bootstrapIn(t, dir, simulated, earlier); code != ExitDone {
 			t.Fatalf("%s: exit code %d:\n%s%s", earlier, code, out, errs)
 		}
 	}
@@ -95,7 +95,7 @@ func bootstraps(t *testing.T, steps []bootstrapStep) {
 	t.Helper()
 	dir, simulated := planeAssembly(t), t.TempDir()
 	for _, step := range steps {
-		if code, out, errs := bootstrapIn(t, dir, simulated, step.args); code != exitDone || !strings.Contains(out, step.wantOutput) {
+		if code, out, errs := bootstrapIn(t, dir, simulated, step.args); code != ExitDone || !strings.Contains(out, step.wantOutput) {
 			t.Fatalf("%s: exit code %d, want %q:\n%s%s", step.what, code, step.wantOutput, out, errs)
 		}
 	}
@@ -103,15 +103,15 @@ func bootstraps(t *testing.T, steps []bootstrapStep) {
 
 func TestANameOfAControlPlaneIsForOneRegion(t *testing.T) {
 	dir, simulated := planeAssembly(t), t.TempDir()
-	if code, out, errs := bootstrapIn(t, dir, simulated, []string{"--no-execution-role"}); code != exitDone {
+	if code, out, errs := bootstrapIn(t, dir, simulated, []string{"--no-execution-role"}); code != ExitDone {
 		t.Fatalf("exit code %d:\n%s%s", code, out, errs)
 	}
 	code, out, errs := bootstrapIn(t, dir, simulated, []string{"--no-execution-role", "--region", "eu-west-1"})
-	if code != exitFailed || !strings.Contains(errs, "a control plane named slipway in us-east-1") || !strings.Contains(errs, "--plane NAME") {
+	if code != ExitFailed || !strings.Contains(errs, "a control plane named slipway in us-east-1") || !strings.Contains(errs, "--plane NAME") {
 		t.Errorf("in another region: exit code %d:\n%s%s", code, out, errs)
 	}
 	code, out, errs = bootstrapIn(t, dir, simulated, []string{"--no-execution-role", "--region", "eu-west-1", "--plane", "europe"})
-	if code != exitDone {
+	if code != ExitDone {
 		t.Errorf("under another name: exit code %d:\n%s%s", code, out, errs)
 	}
 }
@@ -132,10 +132,10 @@ func planeAssembly(t *testing.T) string {
 func bootstrapIn(t *testing.T, dir, simulated string, args []string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: clock.Real{}, open: openPlane,
+	env := &Environment{
+		Streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
+		Getenv:  func(string) string { return "" }, Clock: clock.Real{}, Open: OpenPlane,
 	}
-	code = execute(t.Context(), env, append([]string{"bootstrap", "--local", "--local-dir", simulated, "--yes", "--assembly", dir}, args...))
+	code = Run(t.Context(), env, append([]string{"bootstrap", "--local", "--local-dir", simulated, "--yes", "--assembly", dir}, args...))
 	return code, out.String(), errs.String()
 }

@@ -75,7 +75,7 @@ func runCancel(ctx context.Context, inv *invocation, args []string) (err error) 
 
 // cancelRun cancels a run and prints what happens next.
 func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) error {
-	by := caller(b.getenv)
+	by := caller(b.Getenv)
 	switch err := b.plane.Cancel(ctx, h.RunID, by); {
 	case errors.Is(err, run.ErrEnded):
 		return diag.Diagnostics{{
@@ -86,14 +86,14 @@ func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) er
 		return err
 	}
 	if h.Root != "" && h.Root != h.RunID {
-		defer b.streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
+		defer b.Streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
 			"To cancel the whole deployment, run `slipway cancel %s`.", addrs.Title(h.Stack.Name), h.Root)
 	}
 	if asJSON {
-		return views.WriteJSON(b.streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
+		return views.WriteJSON(b.Streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
 	}
-	b.streams.Text("Run %s is being cancelled. %s", h.RunID, whatCancellingDoes)
-	b.streams.Notice("`slipway runs watch %s` shows the result.", h.RunID)
+	b.Streams.Text("Run %s is being cancelled. %s", h.RunID, whatCancellingDoes)
+	b.Streams.Notice("`slipway runs watch %s` shows the result.", h.RunID)
 	b.nameKeptWaits(ctx, h.RunID)
 	return nil
 }
@@ -118,7 +118,7 @@ func (b *backend) nameKeptWaits(ctx context.Context, runID string) {
 		who = "an administrator"
 	}
 	for _, unlock := range slices.Sorted(maps.Keys(byStack)) {
-		b.streams.Notice("%s", keptWaitsNotice(byStack[unlock], who, unlock))
+		b.Streams.Notice("%s", keptWaitsNotice(byStack[unlock], who, unlock))
 	}
 }
 

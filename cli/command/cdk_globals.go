@@ -42,7 +42,7 @@ var metadataFlags = map[string]string{
 // addCDKGlobalFlags adds the flags for the global options of the CDK CLI.
 func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 	c := &inv.global.cdk
-	streams := inv.streams
+	streams := inv.Streams
 	root.Version = releaseName()
 	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
 	noLookups := func(fs *pflag.FlagSet) {

@@ -67,7 +67,7 @@ func inherit(inv *invocation, cmd *cobra.Command, settings *synth.Settings) (*in
 }
 
 func (in *inheritedOptions) readVariable(o cdkcli.Option, name string) error {
-	value := in.inv.getenv(name)
+	value := in.inv.Getenv(name)
 	if value == "" || o.Variable == cdkcli.ReadElsewhere {
 		return nil
 	}
@@ -131,10 +131,10 @@ func (in *inheritedOptions) apply() error {
 	}
 	in.inv.readOutputFlags()
 	if len(in.used) > 0 {
-		in.inv.streams.Notice("Using %s.", strings.Join(slices.Compact(in.used), ", "))
+		in.inv.Streams.Notice("Using %s.", strings.Join(slices.Compact(in.used), ", "))
 	}
 	if len(in.ignored) > 0 {
-		in.inv.streams.Notice("Slipway ignores %s. Pass the flag instead.", strings.Join(in.ignored, ", "))
+		in.inv.Streams.Notice("Slipway ignores %s. Pass the flag instead.", strings.Join(in.ignored, ", "))
 	}
 	return nil
 }
@@ -143,9 +143,9 @@ func (in *inheritedOptions) apply() error {
 func (in *inheritedOptions) skips(o cdkcli.Option, s synth.Setting) (bool, error) {
 	source := sourceOf(o.Key(), s)
 	for _, name := range ownVariables[o.Name()] {
-		if own := in.inv.getenv(name); own != "" {
+		if own := in.inv.Getenv(name); own != "" {
 			if own != s.Values[0] {
-				in.inv.streams.Notice("Using %s instead of %s.", name, source)
+				in.inv.Streams.Notice("Using %s instead of %s.", name, source)
 			}
 			return true, nil
 		}

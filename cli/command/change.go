@@ -143,7 +143,7 @@ func (c *change) completeOptions(ctx context.Context) (err error) {
 	o.StateAccount = cmp.Or(o.StateAccount, c.selector.Scope.StateAccount)
 	o.WaitForLock = int((o.LockTimeout + time.Second - 1) / time.Second)
 	if c.command == runlog.CommandDeploy {
-		version, err := state.ParseFormat(c.getenv(state.FormatVariable))
+		version, err := state.ParseFormat(c.Getenv(state.FormatVariable))
 		if err != nil {
 			return err
 		}
@@ -164,7 +164,7 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	defer events.close() //nolint:errcheck // the file stays empty until follow, which closes it and reports any error
 
-	sub := run.Submission{Command: c.command, Options: c.options.Options, Parameters: c.parameters, Detach: c.flags.Detach, Caller: caller(c.getenv)}
+	sub := run.Submission{Command: c.command, Options: c.options.Options, Parameters: c.parameters, Detach: c.flags.Detach, Caller: caller(c.Getenv)}
 	sub.Watch = c.flags.keepsStateful == "watch"
 	commit := make(chan string, 1)
 	if c.command == runlog.CommandDeploy && !c.flags.DryRun {
@@ -172,9 +172,9 @@ func (c *change) execute(ctx context.Context) error {
 	} else {
 		commit <- ""
 	}
-	sub.SourceURL = pipeline.SourceURL(c.getenv)
+	sub.SourceURL = pipeline.SourceURL(c.Getenv)
 	c.executed = !c.flags.DryRun
-	c.printsPlan = !c.flags.JSON && (!c.streams.Quiet || !c.flags.Yes || c.flags.DryRun)
+	c.printsPlan = !c.flags.JSON && (!c.Streams.Quiet || !c.flags.Yes || c.flags.DryRun)
 	var p planned
 	submitted := c.needsNoPlanRun()
 	if submitted {
@@ -187,23 +187,23 @@ func (c *change) execute(ctx context.Context) error {
 		return err
 	}
 	if p.views != nil && c.printsPlan {
-		c.streams.Plan(c.streams.Out, p.views, views.Summary)
+		c.Streams.Plan(c.Streams.Out, p.views, views.Summary)
 	}
 	if c.command == runlog.CommandDestroy && !plancheck.Count(p.views).Any() {
 		warnDeployedElsewhere(ctx, c.backend, c.stacks)
 	}
 	if c.ignoresDeleteRetained {
-		warnOfDeleteRetained(c.streams, p.views)
+		warnOfDeleteRetained(c.Streams, p.views)
 	}
 	if c.settings.requireApproval != "" && c.flags.keepsStateful != "watch" {
-		c.streams.Notice("Using %s.", c.settings.requireApproval)
+		c.Streams.Notice("Using %s.", c.settings.requireApproval)
 	}
 	c.warnOfIgnoredLevel()
 	if c.flags.DryRun {
 		if c.flags.JSON {
-			return views.WriteJSON(c.streams.Out, views.ResultDocument{
+			return views.WriteJSON(c.Streams.Out, views.ResultDocument{
 				Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, ExecutionRole: c.role,
-				Simulated: c.streams.Simulated,
+				Simulated: c.Streams.Simulated,
 			})
 		}
 		return nil
@@ -244,9 +244,9 @@ func (c *change) execute(ctx context.Context) error {
 		c.requests.Save(runID)
 	}
 	if reports := c.plane.Capabilities().Reports; reports != nil {
-		c.streams.Notice("To see the run in a browser, run `slipway console %s`.", runID)
+		c.Streams.Notice("To see the run in a browser, run `slipway console %s`.", runID)
 		if link := reports.Link(runID); link != "" {
-			c.streams.Notice("With access to Step Functions, you can also open %s", link)
+			c.Streams.Notice("With access to Step Functions, you can also open %s", link)
 		}
 	}
 	if c.flags.Detach && (!submitted || ctx.Err() == nil) {
@@ -271,17 +271,17 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	_, done, question := c.words()
 	counts := planview.CountRows(p.views)
 	if c.flags.JSON {
-		c.streams.Plan(c.streams.Err, p.views, views.Summary)
+		c.Streams.Plan(c.Streams.Err, p.views, views.Summary)
 	}
 	switch { // show the changes that need approval
-	case c.flags.cdkCompat.RequireApproval == approveBroadening && !c.streams.Verbose:
-		c.streams.Broadening(p.views, c.flags.JSON)
+	case c.flags.cdkCompat.RequireApproval == approveBroadening && !c.Streams.Verbose:
+		c.Streams.Broadening(p.views, c.flags.JSON)
 	case c.flags.cdkCompat.RequireApproval == approveDestructive:
-		c.streams.Destructive(c.streams.Err, views.RisksOf(p.views))
+		c.Streams.Destructive(c.Streams.Err, views.RisksOf(p.views))
 	case c.flags.cdkCompat.RequireApproval == approveStateful:
-		c.streams.Stateful(c.streams.Err, views.RisksOf(p.views))
+		c.Streams.Stateful(c.Streams.Err, views.RisksOf(p.views))
 	}
-	if !c.streams.InTerminal {
+	if !c.Streams.InTerminal {
 		reason := "is not empty"
 		if level := c.flags.cdkCompat.RequireApproval; !plancheck.Reaches(level, p.views) && planrisk.RevertsDrift(p.views) {
 			reason = "reverts drift"
@@ -302,15 +302,15 @@ func (c *change) approve(ctx context.Context, p planned) error {
 			return diag.Diagnostics{d}
 		}
 		list := diag.Diagnostics{d}
-		c.streams.Diagnostics(list)
+		c.Streams.Diagnostics(list)
 		doc := views.ResultDocument{
 			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: p.views, Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role,
-			Simulated: c.streams.Simulated,
+			Simulated: c.Streams.Simulated,
 		}
-		if err := views.WriteJSON(c.streams.Out, doc); err != nil {
+		if err := views.WriteJSON(c.Streams.Out, doc); err != nil {
 			return err
 		}
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	yes, err := c.ask(ctx, question, p)
 	if err != nil {
@@ -340,9 +340,9 @@ func (c *change) plan(ctx context.Context) (p planned, err error) {
 }
 
 func (c *change) planOnce(ctx context.Context) (planned, error) {
-	c.streams.Working("Planning " + subject(c.stacks))
+	c.Streams.Working("Planning " + subject(c.stacks))
 	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, run.Submission{
-		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.getenv), Transient: !c.saved,
+		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.Getenv), Transient: !c.saved,
 		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch",
 	})
 	if err != nil {
@@ -376,18 +376,18 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 
 // showPlanWarnings returns the warnings of a run that has computed its plans, and prints those that the printed plans won't show.
 func (c *change) showPlanWarnings(h runlog.Header, plans []plan.StackView) diag.Diagnostics {
-	c.streams.Names.AddPlans(plans) // A warning may name a resource that has left the app.
+	c.Streams.Names.AddPlans(plans) // A warning may name a resource that has left the app.
 	for _, v := range plans {
-		c.streams.Names.AddTemplate(v, templateOf(c.stacks, plan.StackOf(v)))
+		c.Streams.Names.AddTemplate(v, templateOf(c.stacks, plan.StackOf(v)))
 	}
-	if c.printsPlan && !c.streams.Verbose {
+	if c.printsPlan && !c.Streams.Verbose {
 		c.shown = planview.ShownBy(plans)
 	}
 	all := onlyWarnings(planDiagnostics(runlog.Header{Diagnostics: h.Diagnostics}))
 	// The moves count as unseen, because a failed deploy has to say that they stay.
 	c.planWarnings = slices.DeleteFunc(slices.Clone(all), func(d diag.Diagnostic) bool { return d.Code == codes.ResourcesMoved && c.shown.Has(d) })
 	found := withValues(all, c.stacks, c.parameters, c.selector.Home)
-	c.streams.WarningsBeside(c.shown, found)
+	c.Streams.WarningsBeside(c.shown, found)
 	return found
 }
 

@@ -27,17 +27,17 @@ type session struct {
 }
 
 func (s *session) run(ctx context.Context, typed string, args ...string) int {
-	env := &environment{
-		streams: &views.Streams{
+	env := &Environment{
+		Streams: &views.Streams{
 			Out: views.Stream{Writer: &s.out}, Err: views.Stream{Writer: &s.errs},
 			In: strings.NewReader(typed), InTerminal: true,
 		},
-		getenv:     func(string) string { return "" },
-		clock:      &clocktest.Fake{AutoAdvance: true},
-		open:       func(context.Context, globalFlags) (plane.Plane, error) { return s.plane, nil },
+		Getenv:     func(string) string { return "" },
+		Clock:      &clocktest.Fake{AutoAdvance: true},
+		Open:       func(context.Context, GlobalFlags) (plane.Plane, error) { return s.plane, nil },
 		interrupts: s.interrupts,
 	}
-	return execute(ctx, env, append(args, "--local"))
+	return Run(ctx, env, append(args, "--local"))
 }
 
 // onePlan returns a fake plane with one stack, which has the given changes and deploys successfully.
@@ -70,7 +70,7 @@ func TestDeployAsksOnATerminal(t *testing.T) {
 		if got := deployOf(s) != nil; got != deployed {
 			t.Errorf("answer %q: deployed %v, want %v", typed, got, deployed)
 		}
-		if want := map[bool]int{true: exitDone, false: exitFailed}[deployed]; code != want {
+		if want := map[bool]int{true: ExitDone, false: ExitFailed}[deployed]; code != want {
 			t.Errorf("answer %q: exit code %d, want %d", typed, code, want)
 		}
 		if !strings.Contains(s.errs.String(), "Deploy these changes? [y/N]") {
@@ -84,7 +84,7 @@ func TestDeployAsksOnATerminal(t *testing.T) {
 
 func TestADeployWithoutChangesRunsWithoutAPrompt(t *testing.T) {
 	s := &session{plane: onePlan()}
-	if code := s.run(t.Context(), "", "deploy", "Shop/Data", "--app", "testdata/assembly"); code != exitDone {
+	if code := s.run(t.Context(), "", "deploy", "Shop/Data", "--app", "testdata/assembly"); code != ExitDone {
 		t.Fatalf("exit code %d:\n%s", code, s.errs.String())
 	}
 	if deployOf(s) == nil {
@@ -101,7 +101,7 @@ func TestADeployWithoutChangesRunsWithoutAPrompt(t *testing.T) {
 func TestADestroyHasItsOwnPrompt(t *testing.T) {
 	plane := onePlan(diff.Change{LogicalID: "Table", Type: "AWS::DynamoDB::Table", Action: diff.ActionDelete})
 	s := &session{plane: plane}
-	if code := s.run(t.Context(), "n\n", "destroy", "--all", "--app", "testdata/assembly"); code != exitFailed {
+	if code := s.run(t.Context(), "n\n", "destroy", "--all", "--app", "testdata/assembly"); code != ExitFailed {
 		t.Errorf("exit code %d", code)
 	}
 	for _, want := range []string{"Destroy this? [y/N]", "nothing was destroyed"} {
@@ -122,7 +122,7 @@ func interruptedDeploy(t *testing.T, times int, change func(*fakePlane), more ..
 	plane.onEvents = func() {
 		switch polls++; {
 		case polls == 3:
-			cancel(errInterrupted)
+			cancel(ErrInterrupted)
 		case polls == 9 && times > 1:
 			close(s.interrupts.again)
 		}
@@ -147,7 +147,7 @@ func (s *session) wants(t *testing.T, texts ...string) {
 
 func TestCtrlCCancelsTheRunAndFollowsItToItsEnd(t *testing.T) {
 	s, code := interruptedDeploy(t, 1, nil)
-	if code != exitInterrupted || s.plane.cancelled["d1"] == "" {
+	if code != ExitInterrupted || s.plane.cancelled["d1"] == "" {
 		t.Errorf("exit code %d, cancelled %v", code, s.plane.cancelled)
 	}
 	s.wants(t, "cancelling run d1", "Press Ctrl-C again to exit at once", "the run was cancelled by")
@@ -155,7 +155,7 @@ func TestCtrlCCancelsTheRunAndFollowsItToItsEnd(t *testing.T) {
 		t.Errorf("the end was not reported:\n%s", s.out.String())
 	}
 	s, code = interruptedDeploy(t, 1, nil, "--json")
-	if code != exitInterrupted || strings.Count(s.out.String(), `"summary": "the run was cancelled by`) != 1 {
+	if code != ExitInterrupted || strings.Count(s.out.String(), `"summary": "the run was cancelled by`) != 1 {
 		t.Errorf("exit code %d:\n%s", code, s.out.String())
 	}
 }
@@ -171,7 +171,7 @@ func TestCtrlCThatComesTooLateSaysSo(t *testing.T) {
 			press()
 		}
 	})
-	if code != exitInterrupted {
+	if code != ExitInterrupted {
 		t.Errorf("exit code %d", code)
 	}
 	if !strings.Contains(s.out.String(), "SUCCEEDED in") {
@@ -186,7 +186,7 @@ func TestASecondCtrlCExitsImmediately(t *testing.T) {
 			more = append(more, "--json")
 		}
 		s, code := interruptedDeploy(t, 2, func(p *fakePlane) { p.ignoresCancel = true }, more...)
-		if code != exitInterrupted || s.plane.cancelled["d1"] == "" {
+		if code != ExitInterrupted || s.plane.cancelled["d1"] == "" {
 			t.Errorf("exit code %d, cancelled %v", code, s.plane.cancelled)
 		}
 		s.wants(t, "cancelling run d1", "no longer waiting for run d1", "next deploy of the stack recovers")
@@ -198,10 +198,10 @@ func TestASecondCtrlCExitsImmediately(t *testing.T) {
 
 func TestCtrlCAtThePromptDeploysNothing(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
-	cancel(errInterrupted)
+	cancel(ErrInterrupted)
 	s := &session{plane: onePlan(create)}
-	if code := s.run(ctx, "", "deploy", "Shop/Data", "--app", "testdata/assembly"); code != exitInterrupted {
-		t.Errorf("exit code %d, want %d", code, exitInterrupted)
+	if code := s.run(ctx, "", "deploy", "Shop/Data", "--app", "testdata/assembly"); code != ExitInterrupted {
+		t.Errorf("exit code %d, want %d", code, ExitInterrupted)
 	}
 	if deployOf(s) != nil {
 		t.Error("it was deployed")
@@ -220,13 +220,13 @@ func TestTheLiveViewIsGoneBeforeTheResultIsPrinted(t *testing.T) {
 		}
 	}
 	terminal := views.Stream{Writer: &screen, Terminal: true, Size: func() (int, int) { return 60, 10 }}
-	env := &environment{
-		streams: &views.Streams{Out: terminal, Err: terminal, In: strings.NewReader(""), Live: true},
-		getenv:  func(string) string { return "" },
-		clock:   &clocktest.Fake{AutoAdvance: true},
-		open:    func(context.Context, globalFlags) (plane.Plane, error) { return p, nil },
+	env := &Environment{
+		Streams: &views.Streams{Out: terminal, Err: terminal, In: strings.NewReader(""), Live: true},
+		Getenv:  func(string) string { return "" },
+		Clock:   &clocktest.Fake{AutoAdvance: true},
+		Open:    func(context.Context, GlobalFlags) (plane.Plane, error) { return p, nil },
 	}
-	if code := execute(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != exitDone {
+	if code := Run(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != ExitDone {
 		t.Fatalf("exit code %d:\n%s", code, screen.String())
 	}
 	block, result := strings.LastIndex(screen.String(), "in flight"), strings.LastIndex(screen.String(), "SUCCEEDED in")
@@ -249,14 +249,14 @@ func TestFollowingStopsWhenARunsProcessHasDied(t *testing.T) {
 	p := onePlan(create)
 	p.Runs[0].Status = runlog.StatusOpen
 	s := &session{plane: p}
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &s.out}, Err: views.Stream{Writer: &s.errs}},
-		getenv:  func(string) string { return "" },
-		clock:   clock.Real{},
-		open:    func(context.Context, globalFlags) (plane.Plane, error) { return lostPlane{p}, nil },
+	env := &Environment{
+		Streams: &views.Streams{Out: views.Stream{Writer: &s.out}, Err: views.Stream{Writer: &s.errs}},
+		Getenv:  func(string) string { return "" },
+		Clock:   clock.Real{},
+		Open:    func(context.Context, GlobalFlags) (plane.Plane, error) { return lostPlane{p}, nil },
 	}
-	if code := execute(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != exitFailed {
-		t.Errorf("exit code %d, want %d", code, exitFailed)
+	if code := Run(t.Context(), env, []string{"deploy", "Shop/Data", "--yes", "--app", "testdata/assembly", "--local"}); code != ExitFailed {
+		t.Errorf("exit code %d, want %d", code, ExitFailed)
 	}
 	if !strings.Contains(s.errs.String(), "the execution was aborted") {
 		t.Errorf("it does not say why:\n%s", s.errs.String())

@@ -33,7 +33,7 @@ func newCompletion(inv *invocation) *cobra.Command {
 
 func runCompletion(inv *invocation, shells, args []string) error {
 	root := inv.cmd.Root()
-	out := inv.streams.Out.Writer
+	out := inv.Streams.Out.Writer
 	switch args[0] {
 	case "bash":
 		return root.GenBashCompletionV2(out, true)
@@ -52,5 +52,5 @@ func runCompletion(inv *invocation, shells, args []string) error {
 // are not meant to be run.
 func Tree() *cobra.Command {
 	unset := func(string) string { return "" }
-	return newRoot(newInvocation(&environment{streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, unset), getenv: unset}))
+	return newRoot(newInvocation(&Environment{Streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, unset), Getenv: unset}))
 }

@@ -60,7 +60,7 @@ func flagCompletion(inv *invocation, f *pflag.Flag) cobra.CompletionFunc {
 		case "stack":
 			return completeStacks(inv, cmd, nil, word), cobra.ShellCompDirectiveNoFileComp
 		case "profile":
-			return offering(profileNames(inv.getenv)...)(cmd, args, word)
+			return offering(profileNames(inv.Getenv)...)(cmd, args, word)
 		case "region":
 			return offering(regionCompletions()...)(cmd, args, word)
 		}

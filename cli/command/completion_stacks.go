@@ -71,8 +71,8 @@ func argumentName(cmd *cobra.Command, position int) string {
 
 // prepareSilently applies the variables and settings to the command that is being completed. It reports whether they are valid.
 func (inv *invocation) prepareSilently(cmd *cobra.Command) bool {
-	inv.streams.Err = views.Stream{Writer: io.Discard}
-	inv.streams.InTerminal = false
+	inv.Streams.Err = views.Stream{Writer: io.Discard}
+	inv.Streams.InTerminal = false
 	inv.global.login.ask = nil
 	return inv.prepare(cmd, nil) == nil
 }

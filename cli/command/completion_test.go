@@ -93,7 +93,7 @@ func TestAMistypedFlagGetsASuggestion(t *testing.T) {
 		s := &session{plane: onePlan()}
 		code := s.run(t.Context(), "", "deploy", typed)
 		_, suggestion, _ := strings.Cut(s.errs.String(), "Did you mean ")
-		if got, _, _ := strings.Cut(suggestion, "?"); got != want || code != exitFailed {
+		if got, _, _ := strings.Cut(suggestion, "?"); got != want || code != ExitFailed {
 			t.Errorf("%s: exit code %d, want the suggestion %q:\n%s", typed, code, want, &s.errs)
 		}
 	}

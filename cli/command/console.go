@@ -80,8 +80,8 @@ func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []st
 	defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
 	server := console.New(b.plane, console.Options{
 		Address: listener.Addr().String(), Place: consoleLocation(inv.global), AllowActions: f.Actions,
-		Caller: caller(inv.getenv), Reader: b.diagnosisReader(nil), Checkout: ".",
-		NextLink: func(link string) { fmt.Fprintln(inv.streams.Err, "Opened. For another browser:", link) },
+		Caller: caller(inv.Getenv), Reader: b.diagnosisReader(nil), Checkout: ".",
+		NextLink: func(link string) { fmt.Fprintln(inv.Streams.Err, "Opened. For another browser:", link) },
 	})
 	if err := announceConsole(inv, server.Link(runID), !f.NoOpen); err != nil {
 		return err
@@ -91,12 +91,12 @@ func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []st
 
 func announceConsole(inv *invocation, link string, open bool) error {
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, consoleDocument{URL: link})
+		return views.WriteJSON(inv.Streams.Out, consoleDocument{URL: link})
 	}
-	fmt.Fprintln(inv.streams.Out, link)
-	inv.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
+	fmt.Fprintln(inv.Streams.Out, link)
+	inv.Streams.Notice("The link works once. Press Ctrl-C to stop the console.")
 	// Don't open a browser in an SSH session, because it would open on the remote machine or inside this terminal.
-	if open && inv.streams.Out.Terminal && inv.getenv("SSH_CONNECTION") == "" {
+	if open && inv.Streams.Out.Terminal && inv.Getenv("SSH_CONNECTION") == "" {
 		browser.Stdout = io.Discard
 		browser.Stderr = io.Discard
 		go func() { _ = browser.OpenURL(link) }() // If there is no browser, the user can copy the printed link.
@@ -104,7 +104,7 @@ func announceConsole(inv *invocation, link string, open bool) error {
 	return nil
 }
 
-func consoleLocation(g *globalFlags) string {
+func consoleLocation(g *GlobalFlags) string {
 	switch {
 	case g.Local:
 		return "simulated AWS"

@@ -19,7 +19,7 @@ import (
 
 // awsConfig loads the AWS configuration as the AWS CLI does. All of a command's AWS clients are configured here, so this one function can
 // keep sandbox commands from reaching AWS.
-func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
+func awsConfig(ctx context.Context, g GlobalFlags) (aws.Config, error) {
 	if g.Local {
 		return aws.Config{}, refusal("unsupported_in_mode", "this command works on a real AWS account, so it can't be used with --local",
 			"Leave out --local, or add --local=false if SLIPWAY_LOCAL or cdk.json sets it.")
@@ -80,7 +80,7 @@ func checkCredentials(ctx context.Context, cfg aws.Config) error {
 }
 
 // credentialsMayPrompt reports whether the credentials come from a credential_process, which may prompt the user on its own.
-func credentialsMayPrompt(ctx context.Context, g globalFlags) bool {
+func credentialsMayPrompt(ctx context.Context, g GlobalFlags) bool {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return false

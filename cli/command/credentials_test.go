@@ -33,7 +33,7 @@ func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	signIn := func(profile string, l *login) error {
-		cfg, err := awsConfig(t.Context(), globalFlags{Profile: profile, login: l})
+		cfg, err := awsConfig(t.Context(), GlobalFlags{Profile: profile, login: l})
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func TestAMistypedProfileIsNamed(t *testing.T) {
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "config"))
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "credentials"))
 
-	_, err := awsConfig(t.Context(), globalFlags{Profile: "prdo"})
+	_, err := awsConfig(t.Context(), GlobalFlags{Profile: "prdo"})
 	if err == nil {
 		t.Fatal("the profile was accepted")
 	}

@@ -81,7 +81,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 	flags := inv.cmd.Flags()
 	if hotswap, _ := flags.GetBool("hotswap"); hotswap {
 		f.change.keepsStateful = "--hotswap"
-		inv.streams.Notice("With --hotswap Slipway deploys every change, and asks before it deletes or replaces a stateful resource.")
+		inv.Streams.Notice("With --hotswap Slipway deploys every change, and asks before it deletes or replaces a stateful resource.")
 	}
 	if flags.Changed("plan") {
 		return deploySaved(ctx, inv, f, args)
@@ -94,7 +94,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 	}
 	watching := f.Watch || inv.cmd.CalledAs() == "watch"
 	if flags.Changed("logs") && f.Logs && !watching {
-		inv.streams.Notice("Only `slipway watch` shows logs. Follow them with `slipway logs --follow`.")
+		inv.Streams.Notice("Only `slipway watch` shows logs. Follow them with `slipway logs --follow`.")
 	}
 	if !watching {
 		return deployOnce(ctx, inv, f, args, nil)
@@ -110,7 +110,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 
 // deployOnce synthesizes the app and deploys it. w is nil unless the command is a watch.
 func deployOnce(ctx context.Context, inv *invocation, f *deployFlags, args []string, w *watching) (err error) {
-	began := inv.clock.Now()
+	began := inv.Clock.Now()
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func deployOnce(ctx context.Context, inv *invocation, f *deployFlags, args []str
 	if w != nil {
 		defer w.logs.update(ctx, b, c.stacks, began)
 	}
-	if err := f.change.check(inv.streams, f.given); err != nil {
+	if err := f.change.check(inv.Streams, f.given); err != nil {
 		return err
 	}
 	return c.run(ctx)

@@ -28,11 +28,11 @@ func (c *change) showDriftOf(ctx context.Context, runID string) {
 	var report tasks.DriftReport
 	if err == nil && body != nil {
 		if err = format.Unmarshal(body, &report); err == nil {
-			c.streams.Drift(c.streams.Err, report)
+			c.Streams.Drift(c.Streams.Err, report)
 		}
 	}
 	if err != nil {
-		c.streams.Notice("The drift report of run %s can't be shown: %v", runID, err)
+		c.Streams.Notice("The drift report of run %s can't be shown: %v", runID, err)
 	}
 }
 

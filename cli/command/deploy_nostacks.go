@@ -24,10 +24,10 @@ func unlessNoStacks(patterns []string) func(*assembly.Assembly) ([]string, error
 // nothingToDeploy reports that the app has no stacks, which counts as success. Nothing is pruned.
 func nothingToDeploy(inv *invocation) error {
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, views.ResultDocument{
-			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Simulated: inv.streams.Simulated,
+		return views.WriteJSON(inv.Streams.Out, views.ResultDocument{
+			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Simulated: inv.Streams.Simulated,
 		})
 	}
-	inv.streams.Text("There is nothing to deploy: the app has no stacks.")
+	inv.Streams.Text("There is nothing to deploy: the app has no stacks.")
 	return nil
 }

@@ -59,7 +59,7 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	c := &change{backend: b, command: runlog.CommandDeploy, desired: d, options: f.given, flags: f.change}
 	c.options.Options = file.Options
 	c.options.OnDrift = cmp.Or(file.Options.OnDrift, f.given.OnDrift)
-	if err := f.change.check(inv.streams, f.given); err != nil {
+	if err := f.change.check(inv.Streams, f.given); err != nil {
 		return err
 	}
 	c.options.Outline = true

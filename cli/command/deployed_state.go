@@ -50,7 +50,7 @@ func (b *backend) reportUndeployed(names []string, selected int) error {
 			Next: "`slipway state list` shows the stacks that have been deployed.",
 		}}
 	case len(names) > 0:
-		b.streams.Notice("Leaving out the stacks that are not deployed: %s.", locate.Abridged(names))
+		b.Streams.Notice("Leaving out the stacks that are not deployed: %s.", locate.Abridged(names))
 	}
 	return nil
 }

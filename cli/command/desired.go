@@ -122,7 +122,7 @@ func (b *backend) desired(ctx context.Context, args []string, app cdkapp.Flags, 
 	if err = b.checkNotMoved(ctx, d.asm, d.stacks); err != nil {
 		return d, err
 	}
-	if err = printAnnotations(b.streams, d.stacks, app); err != nil {
+	if err = printAnnotations(b.Streams, d.stacks, app); err != nil {
 		return d, err
 	}
 	if d.stackNameTag, err = stackNameTag(); err != nil {

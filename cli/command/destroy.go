@@ -87,7 +87,7 @@ func runDestroy(ctx context.Context, inv *invocation, f *destroyFlags, args []st
 	if err != nil {
 		return err
 	}
-	if err := f.change.check(inv.streams, f.given); err != nil {
+	if err := f.change.check(inv.Streams, f.given); err != nil {
 		return err
 	}
 	return c.run(ctx)

@@ -42,13 +42,13 @@ func noGroupToDestroy(inv *invocation, name string) error {
 		Severity: diag.Warning, Code: "group_not_found", Summary: "no stack of group " + name + " was found, so nothing is destroyed",
 		Next: "Check the name and the account. A control plane shows a group only if you have a rule for each of its stacks.",
 	}}
-	inv.streams.Diagnostics(warning)
+	inv.Streams.Diagnostics(warning)
 	if !inv.json {
 		return nil
 	}
-	return views.WriteJSON(inv.streams.Out, views.ResultDocument{
+	return views.WriteJSON(inv.Streams.Out, views.ResultDocument{
 		Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Diagnostics: warning,
-		Simulated: inv.streams.Simulated,
+		Simulated: inv.Streams.Simulated,
 	})
 }
 

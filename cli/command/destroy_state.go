@@ -108,7 +108,7 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 	}
 	if locate.IsAmong(deployed, ref) || onlyLog && fromState {
 		if unmatched != nil {
-			b.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, locate.DescribePlace(ref))
+			b.Streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, locate.DescribePlace(ref))
 		}
 		return s, nil
 	}
@@ -148,7 +148,7 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 	}
 	deployed, err := b.selector.DeployedWithNames(ctx, stacks)
 	if err != nil {
-		b.streams.Diagnostics(diag.Diagnostics{{
+		b.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "stack_not_searched", Summary: "it is not known whether the stacks are deployed in another account", Detail: err.Error(),
 		}})
 		return
@@ -157,7 +157,7 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 		ref := locate.TargetOf(s, b.selector.Home)
 		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at addrs.StackRef) bool { return at.Name != s.Name })
 		if len(namesakes) > 0 && !locate.IsAmong(namesakes, ref) {
-			b.streams.Diagnostics(diag.Diagnostics{notDeployed(ctx, b, diag.Warning, ref, namesakes)})
+			b.Streams.Diagnostics(diag.Diagnostics{notDeployed(ctx, b, diag.Warning, ref, namesakes)})
 		}
 	}
 }

@@ -107,7 +107,7 @@ func (c *change) noticePendingApproval(ctx context.Context, runID string) bool {
 	if c.plane.Capabilities().Reports == nil {
 		return false
 	}
-	for deadline := c.clock.Now().Add(approvalPatience); ; {
+	for deadline := c.Clock.Now().Add(approvalPatience); ; {
 		h, err := c.plane.Log().Header(ctx, runID)
 		switch {
 		case err == nil && h.Status != runlog.StatusNew:
@@ -116,11 +116,11 @@ func (c *change) noticePendingApproval(ctx context.Context, runID string) bool {
 			c.noticeEarlierRun(h)
 			return false
 		case err == nil && h.Waiting.Kind() == runlog.ForApproval:
-			c.streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`.", runID, runID)
+			c.Streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`.", runID, runID)
 			return true
 		}
-		if err != nil || h.Waiting != nil || !c.clock.Now().Before(deadline) || c.clock.Sleep(ctx, approvalPoll) != nil {
-			c.streams.Notice("Run %s has not begun yet. It may still need an approval.", runID)
+		if err != nil || h.Waiting != nil || !c.Clock.Now().Before(deadline) || c.Clock.Sleep(ctx, approvalPoll) != nil {
+			c.Streams.Notice("Run %s has not begun yet. It may still need an approval.", runID)
 			return false
 		}
 	}
@@ -133,10 +133,10 @@ func (c *change) detached(ctx context.Context, runID string) error {
 		stacks := collections.Map(c.stacks, func(s *assembly.Stack) string { return s.Name })
 		doc := views.NewStartedDocument(runID, c.command, stacks)
 		doc.Runs[0].NeedsApproval = needsApproval
-		doc.Simulated = c.streams.Simulated
-		return views.WriteJSON(c.streams.Out, doc)
+		doc.Simulated = c.Streams.Simulated
+		return views.WriteJSON(c.Streams.Out, doc)
 	}
-	c.streams.Text("Started run %s.", runID)
-	c.streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)
+	c.Streams.Text("Started run %s.", runID)
+	c.Streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)
 	return nil
 }

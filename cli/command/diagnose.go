@@ -83,12 +83,12 @@ func runDiagnose(ctx context.Context, inv *invocation, args []string, share stri
 		if err := saveJSON(share, diagnosis.NewBugReport(releaseName(), modeName(b.global), c, report)); err != nil {
 			return diag.Errorf("the report can't be saved", err.Error()).WithCode("file_not_written")
 		}
-		defer inv.streams.Notice("Saved %s, which has no account IDs, names or values.", share)
+		defer inv.Streams.Notice("Saved %s, which has no account IDs, names or values.", share)
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, report)
+		return views.WriteJSON(inv.Streams.Out, report)
 	}
-	inv.streams.Diagnosis(report)
+	inv.Streams.Diagnosis(report)
 	return nil
 }
 
@@ -101,15 +101,15 @@ func describeDefaultRun(inv *invocation, c *timeline.Timeline) {
 		}
 	}
 	if len(stacks) > 0 {
-		inv.streams.Notice("This is the latest stored run, of %s. Name a stack or a run for another one.", locate.Abridged(collections.SortUnique(stacks)))
+		inv.Streams.Notice("This is the latest stored run, of %s. Name a stack or a run for another one.", locate.Abridged(collections.SortUnique(stacks)))
 	}
 	if inv.global.Direct {
-		inv.streams.Notice("With --direct, a plan that was refused is not stored. Its error says all that is known about it.")
+		inv.Streams.Notice("With --direct, a plan that was refused is not stored. Its error says all that is known about it.")
 	}
 }
 
 // modeName returns the mode as a bug report names it.
-func modeName(g *globalFlags) string {
+func modeName(g *GlobalFlags) string {
 	switch {
 	case g.Local:
 		return "local"
@@ -132,7 +132,7 @@ func (b *backend) diagnosisReader(pause diagnosis.Pause) diagnosis.Reader {
 	r := diagnosis.Reader{Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
 	r.WithRequest = b.requests.CompleteCommand
 	if b.evidence != nil {
-		r.Fetch = b.evidence(*b.global, pause).Remembering(b.clock)
+		r.Fetch = b.evidence(*b.global, pause).Remembering(b.Clock)
 	}
 	b.cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
@@ -150,15 +150,15 @@ func (b *backend) diagnosisReader(pause diagnosis.Pause) diagnosis.Reader {
 
 // pauseForLogs waits for the log of a handler that has just failed, and says so.
 func (b *backend) pauseForLogs() diagnosis.Pause {
-	return diagnosis.PauseForLogs(b.clock, func() {
-		b.streams.Notice("Waiting up to %.0f seconds for the handler's log to reach CloudWatch Logs.", diagnosis.LogDelay.Seconds())
+	return diagnosis.PauseForLogs(b.Clock, func() {
+		b.Streams.Notice("Waiting up to %.0f seconds for the handler's log to reach CloudWatch Logs.", diagnosis.LogDelay.Seconds())
 	})
 }
 
 // subjectToDiagnose resolves the optional argument of the diagnose command to a run ID.
 func subjectToDiagnose(ctx context.Context, b *backend, args []string) (string, error) {
 	if len(args) == 0 {
-		return b.selector.Scope.LatestToDiagnose(ctx, b.plane.Log(), b.plane.Capabilities().Principal, caller(b.getenv))
+		return b.selector.Scope.LatestToDiagnose(ctx, b.plane.Log(), b.plane.Capabilities().Principal, caller(b.Getenv))
 	}
 
 	s, err := b.findSubject(ctx, args[0], latestToDiagnose.find)
@@ -194,7 +194,7 @@ func failedRunOf(ctx context.Context, b *backend, r *views.RolloutDocument) (str
 	if last == "" {
 		return "", refusal("run_not_found", "rollout "+r.ID+" has no run to diagnose", next)
 	}
-	b.streams.Notice("No run of rollout %s has an error, so this is its last run. %s", r.ID, next)
+	b.Streams.Notice("No run of rollout %s has an error, so this is its last run. %s", r.ID, next)
 	return last, nil
 }
 
@@ -223,7 +223,7 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 		if failures[i].Stack != "" {
 			command = "`slipway rehearse " + addrs.InCommand(addrs.Outermost(runlog.StackOf(failures[i]))) + "`"
 		}
-		defer pr.streams.Notice("To find all missing permissions at once, run %s.", command)
+		defer pr.Streams.Notice("To find all missing permissions at once, run %s.", command)
 	}
 	promising := func(e runlog.Event) bool { return e.Error != nil && diagnosis.HasLead(*e.Error) }
 	if pr.evidence == nil || pr.global.Local || root.Result != runlog.ResultPartial && !slices.ContainsFunc(failures, promising) {
@@ -238,5 +238,5 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 	reader := diagnosis.Reader{Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global, pr.pauseForLogs())}
 	causes := reader.Diagnose(events).Causes
 	reader.AddEvidence(ctx, causes)
-	pr.streams.Evidence(causes)
+	pr.Streams.Evidence(causes)
 }

@@ -118,7 +118,7 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 	defer b.reportExpiry(ctx, f.given.Group)
 	if inv.global.Direct {
 		open := unreadableRuns(ctx, b.plane.Log(), p.views)
-		inv.streams.Diagnostics(open)
+		inv.Streams.Diagnostics(open)
 		p.warnings = append(p.warnings, open...)
 	}
 	differences := plancheck.Differences(p.views)
@@ -126,26 +126,26 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 	reached := slices.DeleteFunc(levels, func(level string) bool { return !plancheck.Reaches(level, differences) })
 	if f.JSON {
 		doc := views.DiffDocument{
-			Simulated: inv.streams.Simulated, Incomplete: isIncomplete(p.warnings),
+			Simulated: inv.Streams.Simulated, Incomplete: isIncomplete(p.warnings),
 			Differences: plancheck.Reaches(approveAnyChange, differences), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
 			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
 		}
-		if err := views.WriteJSON(inv.streams.Out, doc); err != nil {
+		if err := views.WriteJSON(inv.Streams.Out, doc); err != nil {
 			return err
 		}
 	} else {
-		showDiff(inv.streams, p.views, f)
+		showDiff(inv.Streams, p.views, f)
 	}
 	if len(reached) == 0 && !refusedForDrift(f.given.OnDrift, p.warnings) {
 		return nil
 	}
 	if slices.Contains(reached, approveDestructive) {
-		inv.streams.Destructive(inv.streams.Err, risks)
+		inv.Streams.Destructive(inv.Streams.Err, risks)
 	}
 	if slices.Contains(reached, approveStateful) {
-		inv.streams.Stateful(inv.streams.Err, risks)
+		inv.Streams.Stateful(inv.Streams.Err, risks)
 	}
-	return exitError{exitFailed}
+	return exitError{ExitFailed}
 }
 
 // showDiff prints the differences as text.
@@ -169,7 +169,7 @@ func showRefused(ctx context.Context, b *backend, runID string, f *diffFlags) {
 		return
 	}
 	if plans, err := b.plane.PlanViews(ctx, runID); err == nil && plancheck.Count(plans).Any() {
-		showDiff(b.streams, plans, f)
-		b.streams.Notice("A deploy would be refused, and these changes may be incomplete.")
+		showDiff(b.Streams, plans, f)
+		b.Streams.Notice("A deploy would be refused, and these changes may be incomplete.")
 	}
 }

@@ -29,13 +29,6 @@ func TestADiffNamesTheStacksWhoseOpenRunsItMayNotRead(t *testing.T) {
 	}
 }
 
-func TestTheExampleForGitHubComparesPullRequestsDirectly(t *testing.T) {
-	jobs := directWorkflow(t, "github-diff.yml")
-	p, script := runner(t)
-	script(jobs["diff"]...)
-	p.file("comment.md").has("<!-- slipway -->", "slipway diff: 3 to create")
-}
-
 func TestTheExampleRoleForDiffsReadsNoSecretEvenWithABroaderPolicy(t *testing.T) {
 	own := diffrole.Policy(t, "../..", "123456789012")
 	everything := iampolicy.New(iampolicy.Allow("", []string{"*"}, "*"))

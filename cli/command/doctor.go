@@ -88,9 +88,9 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 		if err != nil {
 			return err
 		}
-		return views.WriteStored(inv.streams.Out, body)
+		return views.WriteStored(inv.Streams.Out, body)
 	}
-	choice, err := stateBucketChoice(*inv.global)
+	choice, err := StateBucketChoice(*inv.global)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 	if inv.global.Direct && !inv.json {
 		checks = withoutAbsentControlPlane(checks)
 	}
-	return printChecks(inv.streams, checks, inv.json)
+	return printChecks(inv.Streams, checks, inv.json)
 }
 
 // withoutAbsentControlPlane leaves out the warning that no control plane was found, because --direct needs none. The warnings about an
@@ -130,7 +130,7 @@ func printChecks(streams *views.Streams, checks []finding.Check, asJSON bool) (e
 	}
 	for _, c := range checks {
 		if err == nil && c.Verdict == finding.Failed {
-			err = exitError{exitFailed}
+			err = exitError{ExitFailed}
 		}
 	}
 	return err

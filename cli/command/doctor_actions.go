@@ -30,13 +30,13 @@ func runDoctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doc
 	if len(checks) == 0 && err != nil {
 		return err
 	}
-	verdict := printChecks(inv.streams, checks, inv.json)
+	verdict := printChecks(inv.Streams, checks, inv.json)
 	if err != nil {
-		inv.streams.Diagnostics(diag.From(err))
-		verdict = exitError{exitFailed}
+		inv.Streams.Diagnostics(diag.From(err))
+		verdict = exitError{ExitFailed}
 	}
-	if errors.Is(context.Cause(ctx), errInterrupted) {
-		return exitError{exitInterrupted}
+	if errors.Is(context.Cause(ctx), ErrInterrupted) {
+		return exitError{ExitInterrupted}
 	}
 	return verdict
 }
@@ -96,21 +96,21 @@ func directSelfTest(ctx context.Context, inv *invocation, f doctorActions) (_ []
 
 func newSelfTest(inv *invocation, plane plane.Plane, account, region string) selftest.Test {
 	return selftest.Test{
-		Plane: plane, Account: account, Region: region, Caller: caller(inv.getenv), Clock: inv.clock,
-		Progress: func(step string) { inv.streams.Notice("Self-test: %s", step) },
+		Plane: plane, Account: account, Region: region, Caller: caller(inv.Getenv), Clock: inv.Clock,
+		Progress: func(step string) { inv.Streams.Notice("Self-test: %s", step) },
 	}
 }
 
 // confirm returns a function that lists what an action affects below a heading, and asks for consent.
 func (f doctorActions) confirm(ctx context.Context, inv *invocation, heading string) func([]string) error {
 	return func(items []string) error {
-		inv.streams.Notice("%s", heading)
+		inv.Streams.Notice("%s", heading)
 		for _, item := range items {
-			inv.streams.Notice("  %s", item)
+			inv.Streams.Notice("  %s", item)
 		}
 		if f.Yes {
 			return nil
 		}
-		return confirm(ctx, inv.streams, "Continue?")
+		return confirm(ctx, inv.Streams, "Continue?")
 	}
 }

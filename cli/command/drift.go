@@ -196,7 +196,7 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBe
 	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: request.Options{WaitForLock: int(f.given.LockTimeout.Seconds())}}
 	noteUnchecked := func(r tasks.DriftReport) {
 		if names := uncheckedStacks(stacks, r); mayBeAbsent && len(names) > 0 {
-			b.streams.Notice("Leaving out the stacks that are not deployed or can't be read: %s.", locate.Abridged(names))
+			b.Streams.Notice("Leaving out the stacks that are not deployed or can't be read: %s.", locate.Abridged(names))
 		}
 	}
 	switch {
@@ -204,7 +204,7 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBe
 		t.command = tasks.DriftAccept
 		return changeState(ctx, b, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
 			noteUnchecked(r)
-			b.streams.DriftToAccept(w, r, locate.RefsOf(stacks)...)
+			b.Streams.DriftToAccept(w, r, locate.RefsOf(stacks)...)
 			in.Approved = append(r.Revertible(), recordable(r)...)
 			return len(in.Approved) > 0
 		})
@@ -212,7 +212,7 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBe
 		t.command = tasks.DriftRevert
 		return changeState(ctx, b, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
 			noteUnchecked(r)
-			b.streams.DriftAmong(w, r, locate.RefsOf(stacks)...)
+			b.Streams.DriftAmong(w, r, locate.RefsOf(stacks)...)
 			in.Approved = r.Revertible()
 			return len(in.Approved) > 0
 		})
@@ -229,17 +229,17 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBe
 	}
 	out.dryRun = true
 	if !f.JSON {
-		b.streams.DriftAmong(b.streams.Out, *report, locate.RefsOf(stacks)...)
+		b.Streams.DriftAmong(b.Streams.Out, *report, locate.RefsOf(stacks)...)
 	}
-	err = out.end(b.streams, f.JSON)
+	err = out.end(b.Streams, f.JSON)
 	if out.interrupted {
 		return err
 	}
-	b.streams.DriftAdvice(*report)
+	b.Streams.DriftAdvice(*report)
 	if report.Drifted() == 0 || !f.Fail {
 		return err
 	}
-	return exitError{exitFailed}
+	return exitError{ExitFailed}
 }
 
 // uncheckedStacks returns the names of the stacks that a report lacks.

@@ -40,3 +40,14 @@ func TestEveryDurationFlagHasTheSameSyntax(t *testing.T) {
 		t.Errorf("only %d flags were found", seen)
 	}
 }
+
+func TestAnAgeIsDaysOrADuration(t *testing.T) {
+	for text, want := range map[string]time.Duration{
+		"30": 30 * oneDay, "30d": 30 * oneDay, "720h": 30 * oneDay, "1h30m": 90 * time.Minute, "0": 0, "-1": -oneDay, "9999999999": 36500 * oneDay,
+	} {
+		var got time.Duration
+		if err := (duration{bareDays: true, value: &got}).Set(text); err != nil || got != want {
+			t.Errorf("%s is %s, want %s: %v", text, got, want, err)
+		}
+	}
+}

@@ -12,8 +12,8 @@ import (
 
 // The test goes by the names of the fields, so it also covers the types that embed the environment.
 func TestNothingAssignsToTheEnvironment(t *testing.T) {
-	fields := map[string]bool{"environment": true}
-	for field := range reflect.TypeFor[environment]().Fields() {
+	fields := map[string]bool{"Environment": true}
+	for field := range reflect.TypeFor[Environment]().Fields() {
 		fields[field.Name] = true
 	}
 	paths, err := filepath.Glob("*.go")

@@ -78,7 +78,7 @@ func runEvents(ctx context.Context, inv *invocation, f *eventsFlags, args []stri
 		for _, e := range list {
 			entries = append(entries, views.EventEntry{Event: e, LogicalID: e.LogicalID})
 		}
-		return views.WriteJSON(inv.streams.Out, entries)
+		return views.WriteJSON(inv.Streams.Out, entries)
 	}
 	own, _, err := b.plane.Identity(ctx)
 	if err != nil {
@@ -88,16 +88,16 @@ func runEvents(ctx context.Context, inv *invocation, f *eventsFlags, args []stri
 	if heading.Stack.Account == own && b.selector.Scope.Account == "" {
 		heading.Stack.Account = ""
 	}
-	inv.streams.RunHeading(heading)
-	inv.streams.EventTree(header.Stack.Name, list)
+	inv.Streams.RunHeading(heading)
+	inv.Streams.EventTree(header.Stack.Name, list)
 	if header.Kind == runlog.KindDeployment || header.Command == runlog.CommandPlan {
-		inv.streams.Diagnostics(header.Diagnostics)
+		inv.Streams.Diagnostics(header.Diagnostics)
 	}
 	for i, h := range earlier {
 		if i == 0 {
-			inv.streams.Notice("Other runs of this stack, for --run:")
+			inv.Streams.Notice("Other runs of this stack, for --run:")
 		}
-		inv.streams.Notice("  %s  %s  %s", h.RunID, h.Command, h.Result)
+		inv.Streams.Notice("  %s  %s  %s", h.RunID, h.Command, h.Result)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) 
 	log := sharedLog{Store: b.plane.Log(), states: locate.StatesOf(b.plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if b.plane.Capabilities().Reports == nil {
 		if err := log.find(ctx, b.plane.States().Objects, stack, b.selector.Scope); err != nil {
-			b.streams.Notice("Runs of cdkd are left out: %v", err)
+			b.Streams.Notice("Runs of cdkd are left out: %v", err)
 		}
 		return log, nil
 	}
@@ -57,7 +57,7 @@ func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) 
 		log.add(addrs.StateAddress{StackRef: ref}, past.Run)
 		log.reported[past.Run.RunID] = past.Events
 	}
-	return log, out.end(b.streams, false)
+	return log, out.end(b.Streams, false)
 }
 
 func (l sharedLog) add(at addrs.StateAddress, r state.DeploymentRun) {

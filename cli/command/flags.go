@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
-// globalFlags are the flags that every command accepts. They select where the command runs and how much it prints.
-type globalFlags struct {
+// GlobalFlags are the flags that every command accepts. They select where the command runs and how much it prints.
+type GlobalFlags struct {
 	Local       bool
 	LocalDir    string
 	Direct      bool
@@ -84,7 +84,7 @@ type login struct {
 
 // explicitRegion returns the value of an explicit --region, or "". The default region must not limit a search for stacks, because a stack may
 // specify a different region.
-func explicitRegion(cmd *cobra.Command, global *globalFlags) string {
+func explicitRegion(cmd *cobra.Command, global *GlobalFlags) string {
 	if !cmd.Flags().Changed("region") {
 		return ""
 	}
@@ -115,7 +115,7 @@ const (
 	groupMode      = "Mode and environment"
 )
 
-func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
+func (g *GlobalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 	on := func(name string) bool { v := getenv(name); return v != "" && v != "0" && v != "false" }
 	grouped(fs, groupMode, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&g.Local, "local", on("SLIPWAY_LOCAL"), "deploy to a simulated AWS on this machine (env SLIPWAY_LOCAL=1)")
@@ -142,7 +142,7 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 
 // choose selects the mode if both --local and --direct are enabled. A flag overrides an environment variable. Two flags, or two
 // environment variables, are an error.
-func (g *globalFlags) choose(fs *pflag.FlagSet) error {
+func (g *GlobalFlags) choose(fs *pflag.FlagSet) error {
 	if !g.Local || !g.Direct {
 		return nil
 	}
@@ -157,7 +157,7 @@ func (g *globalFlags) choose(fs *pflag.FlagSet) error {
 }
 
 // check fills in defaults from the environment and validates the flags.
-func (g *globalFlags) check(getenv func(string) string) error {
+func (g *GlobalFlags) check(getenv func(string) string) error {
 	if g.SandboxSpeed < 0 {
 		return usage("--sandbox-speed can't be negative", "0 is instant, 1 is real time, and 60 simulates a minute in a second.")
 	}

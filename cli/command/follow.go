@@ -41,18 +41,18 @@ func (c *change) follow(ctx context.Context, command *resume.Command, runID stri
 		c.global.login.unfinished = ""
 		var reverted []*assembly.Stack
 		if reverted, problem = command.RollBack(ctx, end.root); problem == nil && len(reverted) > 0 {
-			c.streams.Notice("The changes of %s from before the interruption were rolled back too.", subject(reverted))
+			c.Streams.Notice("The changes of %s from before the interruption were rolled back too.", subject(reverted))
 		}
 	}
 	err := end.progress.report(context.WithoutCancel(ctx), end.root, end.outcomes, c.flags.JSON, c.waited)
 	for _, problem := range []error{writeOutputs(end.outcomes, c.flags.cdkCompat.OutputsFile), problem, events.close()} {
 		if problem != nil {
-			c.streams.Diagnostics(diag.From(problem))
-			err = exitError{exitFailed}
+			c.Streams.Diagnostics(diag.From(problem))
+			err = exitError{ExitFailed}
 		}
 	}
 	if end.interrupted {
-		return exitError{exitInterrupted}
+		return exitError{ExitInterrupted}
 	}
 	return err
 }
@@ -87,12 +87,12 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	root, interrupted, err := pr.watchOrCancel(ctx, early, runID)
 	c.global.login.unfinished = expiredCredentialsAdvice(stacks, begun.stacks, runID, c)
 	ctx = context.WithoutCancel(ctx)
-	if errors.Is(err, errInterrupted) {
-		c.streams.Notice("Interrupted: no longer waiting for run %s.", runID)
+	if errors.Is(err, ErrInterrupted) {
+		c.Streams.Notice("Interrupted: no longer waiting for run %s.", runID)
 		if plane.Capabilities().Reports != nil {
-			c.streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
+			c.Streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
 		} else {
-			c.streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
+			c.Streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
 		}
 	}
 	if err != nil {
@@ -129,14 +129,14 @@ type progress struct {
 
 func newProgress(b *backend, title string, expect views.Expectation, plans ...plan.StackView) *progress {
 	forecast := timeleft.New(b.plane.Log(), plans)
-	pr := &progress{backend: b, view: b.streams.Progress(title, expect, forecast.Estimate), warned: shownWarnings{}}
+	pr := &progress{backend: b, view: b.Streams.Progress(title, expect, forecast.Estimate), warned: shownWarnings{}}
 	views.SetStacks(pr.view, plan.StackSet(plans))
 	renderers := []views.Renderer{forecast, pr.view}
 	if b.reports.wanted {
 		renderers = append(renderers, &b.reports)
 	}
 	can := b.plane.Capabilities()
-	pr.follower = &views.Follower{Log: b.plane.Log(), Clock: cmp.Or(can.Clock, b.clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}
+	pr.follower = &views.Follower{Log: b.plane.Log(), Clock: cmp.Or(can.Clock, b.Clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}
 	pr.follower.Repeats = pr.repeats
 	return pr
 }
@@ -160,21 +160,21 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	pr.reports.Run = root
 	pr.reports.Stacks = outcomes
 	pr.reports.Waited = waited
-	pr.streams.FailuresAmong(pr.view.Failures(), views.StacksOf(outcomes))
-	adviseOnGuardrails(pr.streams, pr.view.Failures())
-	adviseOnMemory(pr.streams, pr.view.Failures())
+	pr.Streams.FailuresAmong(pr.view.Failures(), views.StacksOf(outcomes))
+	adviseOnGuardrails(pr.Streams, pr.view.Failures())
+	adviseOnMemory(pr.Streams, pr.view.Failures())
 	pr.showEvidence(ctx, root, pr.view.Failures())
 	reported := map[string]bool{}
 	for _, e := range pr.view.Failures() {
 		reported[e.RunID+" "+e.LogicalID] = true
 	}
 	unreported := pr.warned.unseen(root, unreportedFailures(root, outcomes, reported))
-	pr.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
+	pr.Streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
 	partialDestroy := root.Command == runlog.CommandDestroy && root.Result == runlog.ResultPartial // Its warnings name what is left undone.
 	if root.Result != runlog.ResultSucceeded && !partialDestroy {
 		pr.shown = nil // The plan does not say which of its changes have happened.
 	}
-	pr.streams.WarningsBeside(pr.shown, withoutRepeatedAdvice(root, pr.warned.others(root, outcomes)))
+	pr.Streams.WarningsBeside(pr.shown, withoutRepeatedAdvice(root, pr.warned.others(root, outcomes)))
 	unreleased := stackstate.UnreleasedLocks(root.Diagnostics)
 	for _, o := range outcomes {
 		if o.Header.RunID != root.RunID {
@@ -185,7 +185,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	if json {
 		doc := views.ResultDocument{
 			Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled(), WaitedMs: waited.Milliseconds(),
-			Simulated: pr.streams.Simulated,
+			Simulated: pr.Streams.Simulated,
 		}
 		doc.SynthesisMs = watch.synthesis().Milliseconds()
 		doc.Diagnostics = unreleased
@@ -199,16 +199,16 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 			doc.Error = views.NewRunDocument(views.Outcome{Header: root}).Error
 			doc.Diagnostics = root.Diagnostics
 		}
-		if err := views.WriteJSON(pr.streams.Out, doc); err != nil {
+		if err := views.WriteJSON(pr.Streams.Out, doc); err != nil {
 			return err
 		}
 	} else {
 		took := waited
-		if len(outcomes) == 1 && !pr.streams.Quiet { // A stack's own line leaves the time of the synthesis to showSynthesis.
+		if len(outcomes) == 1 && !pr.Streams.Quiet { // A stack's own line leaves the time of the synthesis to showSynthesis.
 			took = max(waited-watch.synthesis(), 0)
 		}
-		pr.streams.ResultAfter(took, root, outcomes)
-		showSynthesis(pr.streams, watch, waited, root.Command)
+		pr.Streams.ResultAfter(took, root, outcomes)
+		showSynthesis(pr.Streams, watch, waited, root.Command)
 	}
 	pr.advise(root, outcomes)
 	return exitAfter(root.Result, unreleased)
@@ -217,7 +217,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 // exitAfter is exitOf for a run with these diagnostics. A lock that is left behind gives a successful run the exit code of a partial one.
 func exitAfter(result runlog.Result, list diag.Diagnostics) error {
 	if result == runlog.ResultSucceeded && len(stackstate.UnreleasedLocks(list)) > 0 {
-		return exitError{exitPartial}
+		return exitError{ExitPartial}
 	}
 	return exitOf(result)
 }

@@ -87,8 +87,8 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 	if locks[0].Account != states.Account() || b.selector.Scope.Account != "" {
 		where.Account = locks[0].Account
 	}
-	inv.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, describeLock(*held))
-	inv.streams.Diagnostics(left)
+	inv.Streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, describeLock(*held))
+	inv.Streams.Diagnostics(left)
 	return nil
 }
 
@@ -159,7 +159,7 @@ func (b *backend) waitsOnControlPlane(ctx context.Context, runID string) ([]wait
 
 	g := *b.global
 	g.Direct = false
-	plane, err := b.open(ctx, g)
+	plane, err := b.Open(ctx, g)
 	if err != nil {
 		return nil, err
 	}

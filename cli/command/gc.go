@@ -101,7 +101,7 @@ func noticeOtherAccounts(ctx context.Context, b *backend, own string) {
 	others := collections.SortUnique(collections.Map(deployed, func(at addrs.StateAddress) string { return at.Account }))
 	others = slices.DeleteFunc(others, func(account string) bool { return account == own })
 	if len(others) > 0 {
-		b.streams.Notice("%s. The assets of these accounts stay: %s.", notInOnboardedAccounts, locate.Abridged(others))
+		b.Streams.Notice("%s. The assets of these accounts stay: %s.", notInOnboardedAccounts, locate.Abridged(others))
 	}
 }
 
@@ -133,11 +133,11 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 		return err
 	}
 	if len(storage) == 0 {
-		b.streams.Notice("The state bucket names no asset storage in this region, so gc has nothing to check.")
+		b.Streams.Notice("The state bucket names no asset storage in this region, so gc has nothing to check.")
 	}
 	objects := b.plane.States().Objects
-	now := b.clock.Now()
-	remover := &recordRemover{records: assettrust.Records{Objects: objects, Clock: b.clock}, account: own, region: region}
+	now := b.Clock.Now()
+	remover := &recordRemover{records: assettrust.Records{Objects: objects, Clock: b.Clock}, account: own, region: region}
 	found, err := unused.FindShared(ctx, objects, b.plane.Capabilities().StateBuckets, collections.Map(storage, remover.wrap), now.Add(-f.OlderThan), now)
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	noticeOtherAccounts(ctx, b, own)
 	doc := views.NewUnused(found)
 	if f.Delete && len(found.Unused) > 0 {
-		if err := approveDeletion(ctx, b.streams, f, doc); err != nil {
+		if err := approveDeletion(ctx, b.Streams, f, doc); err != nil {
 			return err
 		}
 		// Check again, because someone may have deployed during the prompt.
@@ -170,17 +170,17 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 		}
 	}
 	doc.Deleted = f.Delete
-	b.streams.Diagnostics(remover.warnings())
-	b.streams.Diagnostics(storageWarnings(storage))
-	b.streams.Diagnostics(unreadableBuckets(found, diag.Warning))
+	b.Streams.Diagnostics(remover.warnings())
+	b.Streams.Diagnostics(storageWarnings(storage))
+	b.Streams.Diagnostics(unreadableBuckets(found, diag.Warning))
 	if len(storage) > 0 {
-		b.streams.Diagnostics(unregisteredBucket(found))
+		b.Streams.Diagnostics(unregisteredBucket(found))
 	}
-	b.streams.Diagnostics(views.WithheldAssets(doc))
+	b.Streams.Diagnostics(views.WithheldAssets(doc))
 	if f.JSON {
-		return views.WriteJSON(b.streams.Out, doc)
+		return views.WriteJSON(b.Streams.Out, doc)
 	}
-	b.streams.Unused(doc, f.OlderThan)
+	b.Streams.Unused(doc, f.OlderThan)
 	return nil
 }
 

@@ -31,9 +31,9 @@ func collectPreviews(ctx context.Context, b *backend, f gcFlags) error {
 		return err
 	}
 	if !all.Complete {
-		defer b.streams.Limited("previews")
+		defer b.Streams.Limited("previews")
 	}
-	now := cmp.Or(b.plane.Capabilities().Clock, b.clock).Now()
+	now := cmp.Or(b.plane.Capabilities().Clock, b.Clock).Now()
 	doc := views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Previews: []stackgroup.Status{}}
 	var lines []string
 	var failed error
@@ -52,25 +52,25 @@ func collectPreviews(ctx context.Context, b *backend, f gcFlags) error {
 				return cmp.Or(err, ctx.Err())
 			}
 			if _, reported := errors.AsType[exitError](err); !reported {
-				b.streams.Diagnostics(diag.From(err))
+				b.Streams.Diagnostics(diag.From(err))
 			}
 			status.State = "destroyed"
 			if err != nil {
 				status.State = "failed"
-				failed = exitError{exitFailed}
+				failed = exitError{ExitFailed}
 			}
 		}
 		doc.Previews = append(doc.Previews, status)
 		lines = append(lines, fmt.Sprintf("%-9s  %s  %s: %s", status.State, expiryText(g), g.Name, strings.Join(status.Stacks, ", ")))
 	}
 	if f.JSON {
-		return cmp.Or(views.WriteJSON(b.streams.Out, doc), failed)
+		return cmp.Or(views.WriteJSON(b.Streams.Out, doc), failed)
 	}
 	if len(lines) == 0 && all.Complete {
-		b.streams.Notice("There are no previews.")
+		b.Streams.Notice("There are no previews.")
 	}
 	for _, line := range lines {
-		b.streams.Text("%s", line)
+		b.Streams.Text("%s", line)
 	}
 	return failed
 }
@@ -89,9 +89,9 @@ func destroyExpired(ctx context.Context, b *backend, name string, f gcFlags) err
 	case len(stacks) == 0:
 		return nil
 	}
-	out := b.streams.Out
-	defer func() { b.streams.Out = out }()
-	b.streams.Out = b.streams.Err
+	out := b.Streams.Out
+	defer func() { b.Streams.Out = out }()
+	b.Streams.Out = b.Streams.Err
 	c := &change{backend: b, command: runlog.CommandDestroy, desired: desired{stacks: stacks}, flags: changeFlags{Yes: f.Yes}}
 	c.options.Group = stackgroup.Spec{Name: name, Preview: true, IfExpired: true}
 	return c.run(ctx)

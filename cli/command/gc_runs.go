@@ -19,12 +19,12 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 		return refusal("unsupported_in_mode", "a control plane deletes its old runs and uploads itself",
 			"Its parameters JournalDays and UploadDays set the retention. To clean up the runs of --direct, add --direct.")
 	}
-	old, err := retention.Find(ctx, b.plane.States().Objects, b.plane.Log(), b.clock.Now(), f.OlderThan)
+	old, err := retention.Find(ctx, b.plane.States().Objects, b.plane.Log(), b.Clock.Now(), f.OlderThan)
 	if err != nil {
 		return err
 	}
 	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates)+len(old.Responses) > 0 {
-		if err := confirm(ctx, b.streams, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
+		if err := confirm(ctx, b.Streams, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
 			return err
 		}
 	}
@@ -33,15 +33,15 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 		if err := old.Delete(ctx); err != nil {
 			return fmt.Errorf("not everything was deleted; gc may be run again: %w", err)
 		}
-		b.streams.Diagnostics(old.Warnings)
+		b.Streams.Diagnostics(old.Warnings)
 		done = "Deleted"
 	}
 	if f.JSON {
-		return views.WriteJSON(b.streams.Out, views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Old: &old.Found})
+		return views.WriteJSON(b.Streams.Out, views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Old: &old.Found})
 	}
 	for _, name := range slices.Concat(old.Runs, old.Templates, old.Responses) {
-		b.streams.Text("%s", name)
+		b.Streams.Text("%s", name)
 	}
-	b.streams.Text("%s: %s.", done, views.OldRuns(old.Found))
+	b.Streams.Text("%s: %s.", done, views.OldRuns(old.Found))
 	return nil
 }

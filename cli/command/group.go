@@ -94,14 +94,14 @@ func (b *backend) reportExpiry(ctx context.Context, group stackgroup.Spec) {
 	found, err := b.readGroups(ctx, group.Name)
 	switch {
 	case err != nil:
-		b.streams.Notice("The expiry of preview %s can't be read: %v", group.Name, err)
+		b.Streams.Notice("The expiry of preview %s can't be read: %v", group.Name, err)
 	case len(found) == 1 && found[0].Preview:
 		b.reports.Expires = found[0].Expires
 		then := "The control plane then destroys it."
 		if found[0].Plane == "" {
 			then = "`slipway gc --previews --delete` then destroys it."
 		}
-		b.streams.Notice("Preview %s expires at %s. %s", group.Name, expiryText(found[0]), then)
+		b.Streams.Notice("Preview %s expires at %s. %s", group.Name, expiryText(found[0]), then)
 	}
 }
 

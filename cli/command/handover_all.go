@@ -67,8 +67,8 @@ func handOverSeveral(ctx context.Context, b *backend, d desired, f ownershipFlag
 		return err
 	}
 	if out.stops() {
-		b.streams.Notice("Nothing was changed.")
-		return out.end(b.streams, f.task.JSON)
+		b.Streams.Notice("Nothing was changed.")
+		return out.end(b.Streams, f.task.JSON)
 	}
 	if command == tasks.Migrate && len(d.stacks) > 0 && out.absent() == len(d.stacks) {
 		return diag.Diagnostics{{
@@ -76,27 +76,27 @@ func handOverSeveral(ctx context.Context, b *backend, d desired, f ownershipFlag
 			Next: "Check --region and --profile.",
 		}}
 	}
-	w := b.streams.Out
+	w := b.Streams.Out
 	if f.task.JSON {
-		w = b.streams.Err
+		w = b.Streams.Err
 	}
 	if !d.printEdits(w, *out.Report) || f.task.DryRun {
-		b.streams.Notice("Nothing was changed.")
-		return out.end(b.streams, f.task.JSON)
+		b.Streams.Notice("Nothing was changed.")
+		return out.end(b.Streams, f.task.JSON)
 	}
 	if f.task.Yes {
 		// Only the dry runs know which consumers are selected.
-		b.streams.Diagnostics(slices.DeleteFunc(out.Header.Diagnostics, func(d diag.Diagnostic) bool { return d.Code != codes.ExportInUse }))
+		b.Streams.Diagnostics(slices.DeleteFunc(out.Header.Diagnostics, func(d diag.Diagnostic) bool { return d.Code != codes.ExportInUse }))
 	} else {
-		b.streams.Diagnostics(out.Header.Diagnostics)
-		if err := confirm(ctx, b.streams, question); err != nil {
+		b.Streams.Diagnostics(out.Header.Diagnostics)
+		if err := confirm(ctx, b.Streams, question); err != nil {
 			return err
 		}
 	}
 	if out, err = h.execute(ctx, due); err != nil {
 		return err
 	}
-	return out.end(b.streams, f.task.JSON)
+	return out.end(b.Streams, f.task.JSON)
 }
 
 // appHandover is the migration or export of several stacks. manager is the tool that gets them.
@@ -170,11 +170,11 @@ func (h appHandover) execute(ctx context.Context, due []taskCall) (all edits, er
 			if out.Report != nil && slices.ContainsFunc(out.Report.Edits, func(e tasks.Edit) bool { return e.Action == tasks.Aborted }) {
 				advice = "That stack was rolled back. Resolve the error before you run the command again."
 			}
-			h.streams.Notice("The command has stopped at %s. %s", subject(t.stacks), advice)
+			h.Streams.Notice("The command has stopped at %s. %s", subject(t.stacks), advice)
 			return all, err
 		}
 		if len(out.Report.Edits) > 0 {
-			h.streams.Notice("%s now manages %s.", h.manager, subject(t.stacks))
+			h.Streams.Notice("%s now manages %s.", h.manager, subject(t.stacks))
 		}
 	}
 	return all, nil

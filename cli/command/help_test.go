@@ -101,3 +101,11 @@ func TestAHelpShowsFourFlagsForTheModeAndATopicHasAll(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHelpShowsTheContextFlagWhereItFindsStacks(t *testing.T) {
+	for _, name := range []string{"outputs", "logs", "drift", "rollback", "diagnose", "runs list"} {
+		if help := helpAt(commandAt(Tree(), name), 100); !strings.Contains(help, "-c, --context") {
+			t.Errorf("the help of %s lacks --context:\n%s", name, help)
+		}
+	}
+}

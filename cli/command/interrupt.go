@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// errInterrupted is the context's cancellation cause when the user presses Ctrl-C.
-var errInterrupted = errors.New("interrupted")
+// ErrInterrupted is the context's cancellation cause when the user presses Ctrl-C.
+var ErrInterrupted = errors.New("interrupted")
 
 // signalEcho is how long after a signal its copies may still arrive. The terminal sends Ctrl-C to every process of the job, and npm and
 // the launcher each pass theirs on. timeout signals the command, and then its process group. A process can't tell those copies from a
@@ -43,14 +43,14 @@ func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	next := withoutEchoes(signals, time.Now)
 	go func() {
 		next()
-		cancel(errInterrupted)
+		cancel(ErrInterrupted)
 		next()
 		if !in.awaited.Load() {
-			os.Exit(exitInterrupted)
+			os.Exit(ExitInterrupted)
 		}
 		close(in.again)
 		next()
-		os.Exit(exitInterrupted)
+		os.Exit(ExitInterrupted)
 	}()
 	return ctx, in, func() { signal.Stop(signals) }
 }
@@ -83,12 +83,12 @@ func (b *backend) cancelOnInterrupt(ctx context.Context, runID string, done <-ch
 		return
 	case <-ctx.Done():
 	}
-	if !errors.Is(context.Cause(ctx), errInterrupted) {
+	if !errors.Is(context.Cause(ctx), ErrInterrupted) {
 		leave(context.Cause(ctx))
 		return
 	}
 	say("Interrupted: cancelling run " + runID + ".")
-	switch err := b.plane.Cancel(context.WithoutCancel(ctx), runID, caller(b.getenv)); {
+	switch err := b.plane.Cancel(context.WithoutCancel(ctx), runID, caller(b.Getenv)); {
 	case errors.Is(err, run.ErrEnded):
 		say("It is too late for that: " + err.Error() + ".")
 	case err != nil:
@@ -100,12 +100,12 @@ func (b *backend) cancelOnInterrupt(ctx context.Context, runID string, done <-ch
 	select {
 	case <-done:
 	case <-again:
-		leave(errInterrupted)
+		leave(ErrInterrupted)
 	}
 }
 
 // watchOrCancel follows a run's events until the run ends. The first Ctrl-C cancels the run, but watchOrCancel keeps following it and then
-// returns with interrupted set to true. After a second Ctrl-C, it returns errInterrupted at once.
+// returns with interrupted set to true. After a second Ctrl-C, it returns ErrInterrupted at once.
 func (pr *progress) watchOrCancel(ctx context.Context, plane plane.Plane, runID string) (root runlog.Header, interrupted bool, err error) {
 	watching, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)
@@ -120,11 +120,11 @@ func (pr *progress) watchOrCancel(ctx context.Context, plane plane.Plane, runID 
 	root, err = watch(watching, plane, pr.follower, runID)
 	close(done)
 	<-over
-	if cause := context.Cause(watching); err != nil && errors.Is(cause, errInterrupted) {
+	if cause := context.Cause(watching); err != nil && errors.Is(cause, ErrInterrupted) {
 		err = cause
 	}
 	for len(notices) > 0 {
-		pr.streams.Notice("%s", <-notices)
+		pr.Streams.Notice("%s", <-notices)
 	}
-	return root, errors.Is(context.Cause(ctx), errInterrupted), err
+	return root, errors.Is(context.Cause(ctx), ErrInterrupted), err
 }

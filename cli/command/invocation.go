@@ -18,10 +18,10 @@ import (
 
 // invocation is one command line. Its method prepare completes it before the command starts.
 type invocation struct {
-	*environment
+	*Environment
 	// cmd is the command that runs.
 	cmd    *cobra.Command
-	global *globalFlags
+	global *GlobalFlags
 	// json is true if the command prints a JSON document.
 	json bool
 	// settings are the cdk.json settings that are in effect.
@@ -43,18 +43,18 @@ type invocation struct {
 	untilInterrupted bool
 }
 
-func newInvocation(env *environment) *invocation {
-	return &invocation{environment: env, global: &globalFlags{login: &login{}, assembly: &outdir.Lease{}}}
+func newInvocation(env *Environment) *invocation {
+	return &invocation{Environment: env, global: &GlobalFlags{login: &login{}, assembly: &outdir.Lease{}}}
 }
 
 // execute runs the command line and returns its exit code.
 func (inv *invocation) execute(ctx context.Context, args []string) int {
-	inv.streams.Asking = inv.waited.pause
+	inv.Streams.Asking = inv.waited.pause
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	inv.global.login.end = stop
 	defer inv.global.assembly.Release()
-	ctx = activity.With(ctx, &activity.Board{Print: inv.streams.PrintBuildLine})
+	ctx = activity.With(ctx, &activity.Board{Print: inv.Streams.PrintBuildLine})
 	root := newRoot(inv)
 	inv.global.cdk.line = cdkcli.Rewrite(root, args)
 	yieldToStack(root, inv.global.cdk.line.Args)
@@ -75,16 +75,16 @@ func (inv *invocation) execute(ctx context.Context, args []string) int {
 		}
 	}
 	if other, ok := errors.AsType[*otherEnvironmentError](err); ok && !namesPipe(args) && !slices.Contains(args, other.flags[0]) {
-		inv.streams.Notice("The app has no such stack in the default account and region. Running it again with %s.", strings.Join(other.flags, " "))
+		inv.Streams.Notice("The app has no such stack in the default account and region. Running it again with %s.", strings.Join(other.flags, " "))
 		inv.global.assembly.Release()
 		return inv.executeAnother(ctx, slices.Concat(args, other.flags))
 	}
-	return inv.reports.write(ctx, inv.streams, exitCode(ctx, inv, cmd, err))
+	return inv.reports.write(ctx, inv.Streams, exitCode(ctx, inv, cmd, err))
 }
 
 // executeAnother runs another command line with the credentials of this one, so that the user signs in only once.
 func (inv *invocation) executeAnother(ctx context.Context, args []string) int {
-	other := newInvocation(inv.environment)
+	other := newInvocation(inv.Environment)
 	other.global.login = inv.global.login
 	return other.execute(ctx, args)
 }
@@ -96,13 +96,13 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	global.moveAssets = !global.CDKStorage && cmd.Flags().Changed("use-cdk-bootstrap-assets")
 	inv.readOutputFlags()
 	inv.mode = suggest.ModeOf(cmd)
-	inv.modeUnset = !namesMode(cmd, inv.getenv)
+	inv.modeUnset = !namesMode(cmd, inv.Getenv)
 	yes, _ := cmd.Flags().GetBool("yes")
-	inv.mayAsk = inv.streams.InTerminal && inv.streams.Err.Terminal && !yes && !inv.json
-	if inv.streams.InTerminal {
-		global.login.ask = func(question string) (string, error) { return inv.streams.AskText(cmd.Context(), question) }
+	inv.mayAsk = inv.Streams.InTerminal && inv.Streams.Err.Terminal && !yes && !inv.json
+	if inv.Streams.InTerminal {
+		global.login.ask = func(question string) (string, error) { return inv.Streams.AskText(cmd.Context(), question) }
 	}
-	inv.streams.CompleteCommands = func(message string) string {
+	inv.Streams.CompleteCommands = func(message string) string {
 		return inv.mode.Complete(suggest.RequestOf(cmd).Complete(cmd.Root(), message))
 	}
 	if err := global.cdk.line.Refusal; err != nil {
@@ -114,18 +114,18 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	if err := applySettings(inv, cmd); err != nil {
 		return err
 	}
-	if err := global.cdk.applyNetwork(inv.streams); err != nil {
+	if err := global.cdk.applyNetwork(inv.Streams); err != nil {
 		return err
 	}
 	global.cancels = cmd.Name() == "cancel"
 	global.withoutMode = commandName(cmd) == "migrate" && cmd.Flag("check").Value.String() == "true"
-	if err := global.check(inv.getenv); err != nil {
+	if err := global.check(inv.Getenv); err != nil {
 		return err
 	}
 	if err := checkStatePrefix(inv, cmd); err != nil {
 		return err
 	}
-	inv.streams.Simulated = global.Local
+	inv.Streams.Simulated = global.Local
 	inv.reports.Simulated = global.Local
 	inv.requests = suggest.SavedIn(cmd, global.filesDir())
 	inv.app = newApp(inv, firstStackName(cmd, args))
@@ -134,8 +134,8 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 
 // readOutputFlags applies the flags that say how much a command prints, and in which form.
 func (inv *invocation) readOutputFlags() {
-	inv.streams.Verbose = inv.global.Verbose
+	inv.Streams.Verbose = inv.global.Verbose
 	inv.json = wantsJSON(inv.cmd)
 	// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
-	inv.streams.Quiet, _ = inv.cmd.Flags().GetBool("quiet")
+	inv.Streams.Quiet, _ = inv.cmd.Flags().GetBool("quiet")
 }

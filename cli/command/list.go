@@ -60,11 +60,11 @@ func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) 
 	}
 	switch entries := stackEntries(stacks); {
 	case f.JSON:
-		return views.WriteJSON(inv.streams.Out, entries)
+		return views.WriteJSON(inv.Streams.Out, entries)
 	case f.Long:
-		inv.streams.StackTable(entries)
+		inv.Streams.StackTable(entries)
 	default:
-		inv.streams.StackNames(entries)
+		inv.Streams.StackNames(entries)
 	}
 	return nil
 }

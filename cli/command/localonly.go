@@ -26,14 +26,14 @@ func localOnly() error {
 	return refusal("unsupported_in_mode", "this build supports only --local", "`make build` builds the full program.")
 }
 
-func openDirect(context.Context, globalFlags) (plane.Plane, error) { return nil, localOnly() }
-func openRemote(context.Context, globalFlags) (plane.Plane, error) { return nil, localOnly() }
+func openDirect(context.Context, GlobalFlags) (plane.Plane, error) { return nil, localOnly() }
+func openRemote(context.Context, GlobalFlags) (plane.Plane, error) { return nil, localOnly() }
 
-func setLookups(_ *views.Streams, opts *synth.Options, _ plane.Plane, _ globalFlags) {
+func setLookups(_ *views.Streams, opts *synth.Options, _ plane.Plane, _ GlobalFlags) {
 	opts.Lookup = lookup.Local()
 }
 
-func checkStacks(context.Context, *views.Streams, globalFlags, []string) ([]tasks.CheckedStack, diag.Diagnostics, error) {
+func checkStacks(context.Context, *views.Streams, GlobalFlags, []string) ([]tasks.CheckedStack, diag.Diagnostics, error) {
 	return nil, nil, localOnly()
 }
 
@@ -41,15 +41,15 @@ func chooseMode(_ context.Context, _ *invocation, err error) (string, error) { r
 
 func adviseDirect(context.Context, *invocation) bool { return false }
 
-func credentialsMayPrompt(context.Context, globalFlags) bool { return false }
+func credentialsMayPrompt(context.Context, GlobalFlags) bool { return false }
 
-func awsLogs(context.Context, globalFlags, string, clock.Clock, logReaders) (logReaders, error) {
+func awsLogs(context.Context, GlobalFlags, string, clock.Clock, logReaders) (logReaders, error) {
 	return nil, localOnly()
 }
 
-func ownEvidence(globalFlags, diagnosis.Pause) diagnosis.Fetcher { return nil }
+func ownEvidence(GlobalFlags, diagnosis.Pause) diagnosis.Fetcher { return nil }
 
-func prepareInstallation(*cobra.Command, *globalFlags) error { return nil }
+func prepareInstallation(*cobra.Command, *GlobalFlags) error { return nil }
 
 func newBootstrap(*invocation) *cobra.Command { return leftOut("bootstrap") }
 func newOnboard(*invocation) *cobra.Command   { return leftOut("onboard") }

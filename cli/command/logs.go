@@ -54,7 +54,7 @@ The sandbox of --local runs no code, so it has no logs.`,
 }
 
 func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) error {
-	since, err := parseSince(f.Since, inv.clock.Now())
+	since, err := parseSince(f.Since, inv.Clock.Now())
 	if err != nil {
 		return err
 	}
@@ -63,20 +63,20 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 	case err != nil:
 		return err
 	case reader == nil:
-		describeSandboxLogs(inv.streams, groups)
+		describeSandboxLogs(inv.Streams, groups)
 		return nil
 	case len(groups) == 0:
-		inv.streams.Notice("There are no logs: the selected resources have no log group. Flow logs and trails count only if you name them.")
+		inv.Streams.Notice("There are no logs: the selected resources have no log group. Flow logs and trails count only if you name them.")
 		return nil
 	}
 	shown := false
 	partial := false
 	var failures diag.Diagnostics
 	tail := functionlogs.Tail{
-		Clock: inv.clock,
+		Clock: inv.Clock,
 		Show: func(l functionlogs.Line) error {
 			shown = true
-			return inv.streams.Log(views.LogEntry{
+			return inv.Streams.Log(views.LogEntry{
 				Time: l.Time.UTC(), Source: l.Label, Account: l.Group.Stack.Account, Region: l.Group.Stack.Region,
 				LogGroup: l.Group.Name, LogStream: l.Stream, Message: l.Message,
 			}, inv.json)
@@ -88,17 +88,17 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 	}
 	tail.Set(groups, reader, since)
 	if f.Follow {
-		tail.Warn = func(p functionlogs.Problem) { inv.streams.Diagnostics(diag.Diagnostics{unreadableLogs(p)}) }
-		if !inv.streams.Quiet {
-			inv.streams.Notice("Following %s. Ctrl-C ends it.", texts.Plural(len(groups), "log group"))
+		tail.Warn = func(p functionlogs.Problem) { inv.Streams.Diagnostics(diag.Diagnostics{unreadableLogs(p)}) }
+		if !inv.Streams.Quiet {
+			inv.Streams.Notice("Following %s. Ctrl-C ends it.", texts.Plural(len(groups), "log group"))
 		}
 		err = tail.Follow(ctx)
 	} else {
 		err = tail.Print(ctx)
 	}
 	switch {
-	case errors.Is(context.Cause(ctx), errInterrupted):
-		return exitError{exitInterrupted}
+	case errors.Is(context.Cause(ctx), ErrInterrupted):
+		return exitError{ExitInterrupted}
 	case errors.Is(err, views.ErrPipeClosed):
 		return nil
 	case err != nil:
@@ -112,12 +112,12 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 		}
 		return failures
 	case len(failures) > 0:
-		inv.streams.Diagnostics(failures)
+		inv.Streams.Diagnostics(failures)
 		if partial {
-			return exitError{exitPartial}
+			return exitError{ExitPartial}
 		}
-	case !shown && !inv.streams.Quiet:
-		inv.streams.Notice("Nothing was logged to %s since %s. --since goes further back.", texts.Plural(len(groups), "log group"), since.UTC().Format(time.RFC3339))
+	case !shown && !inv.Streams.Quiet:
+		inv.Streams.Notice("Nothing was logged to %s since %s. --since goes further back.", texts.Plural(len(groups), "log group"), since.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -136,7 +136,7 @@ func findLogs(ctx context.Context, inv *invocation, addresses []string) (groups 
 	}
 	groups, hidden := functionlogs.Groups(sources)
 	if len(hidden) > 0 {
-		inv.streams.Diagnostics(diag.Diagnostics{{
+		inv.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "log_group_unknown", Summary: "the logs of " + texts.FirstFew(hidden, namedLogs) + " are left out",
 			Detail: "the state does not have the name of the log group, for example because it derives from a secret", Next: "Read them with `aws logs tail`.",
 		}})
@@ -154,7 +154,7 @@ func openLogs(ctx context.Context, inv *invocation, b *backend) (logReaders, err
 	if can.Simulation != nil {
 		return can.FunctionLogs, nil
 	}
-	return awsLogs(ctx, *inv.global, b.selector.Home.Region, inv.clock, can.FunctionLogs)
+	return awsLogs(ctx, *inv.global, b.selector.Home.Region, inv.Clock, can.FunctionLogs)
 }
 
 // describeSandboxLogs says why the sandbox has no logs, and which log groups would be read in AWS.

@@ -30,7 +30,7 @@ const (
 // own credentials or the read-only role, even if a control plane runs the deploy. AWS is
 // called only when the app needs a value. If plane is nil, AWS is also
 // called to find out the default account.
-func setLookups(streams *views.Streams, opts *synth.Options, plane plane.Plane, g globalFlags) {
+func setLookups(streams *views.Streams, opts *synth.Options, plane plane.Plane, g GlobalFlags) {
 	if g.Local || plane != nil && plane.Capabilities().Simulation != nil {
 		opts.Lookup, opts.Account = lookup.Local(), cmp.Or(opts.Account, sandbox.DefaultAccount)
 		return

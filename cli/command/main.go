@@ -6,7 +6,7 @@
 //
 // A command works with three values, each of which contains the one before:
 //
-//   - The environment has the streams, the clock and the openers of the env.
+//   - The Environment has the streams, the clock and the function that opens the Plane.
 //   - The invocation has what the command line and the project's settings say. It is complete before the command starts.
 //   - The backend has the open Plane, and finds stacks in it.
 package command
@@ -32,10 +32,10 @@ import (
 
 // The exit codes. Scripts rely on them.
 const (
-	exitDone        = 0
-	exitFailed      = 1 // the command failed or was rejected, or `diff --fail` found differences
-	exitPartial     = 2 // finished, but something was skipped or left behind
-	exitInterrupted = 130
+	ExitDone        = 0
+	ExitFailed      = 1 // the command failed or was rejected, or `diff --fail` found differences
+	ExitPartial     = 2 // finished, but something was skipped or left behind
+	ExitInterrupted = 130
 )
 
 // Main runs the command line of this process and returns its exit code.
@@ -45,29 +45,31 @@ func Main() int {
 	started := readLaunch()
 	ctx, interrupts, stop := interruptible(context.Background())
 	defer stop()
-	env := &environment{
-		streams:          views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
-		getenv:           os.Getenv,
-		clock:            clock.Real{},
-		open:             openPlane,
+	env := &Environment{
+		Streams:          views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
+		Getenv:           os.Getenv,
+		Clock:            clock.Real{},
+		Open:             OpenPlane,
 		evidence:         ownEvidence,
 		waited:           startStopwatch(clock.Real{}),
 		interrupts:       interrupts,
 		atPrompt:         leadsProcessGroup(started.pid),
 		packagedAssembly: started.assembly,
 	}
-	defer env.streams.KeepAlive(env.clock)()
-	return execute(ctx, env, os.Args[1:])
+	defer env.Streams.KeepAlive(env.Clock)()
+	return Run(ctx, env, os.Args[1:])
 }
 
-// environment holds the commands' external dependencies, so that tests can replace them. Nothing assigns to its fields after it is created.
-type environment struct {
-	streams *views.Streams
-	getenv  func(string) string
-	clock   clock.Clock
-	open    func(context.Context, globalFlags) (plane.Plane, error)
+// Environment holds the commands' external dependencies, so that tests and benchmarks can replace them. All exported fields are required.
+// Nothing assigns to its fields after it is created.
+type Environment struct {
+	Streams *views.Streams
+	Getenv  func(string) string
+	Clock   clock.Clock
+	// Open opens the Plane for the mode that the flags select. The program uses OpenPlane.
+	Open func(context.Context, GlobalFlags) (plane.Plane, error)
 	// evidence returns a function that fetches the AWS logs that explain a failure. It may be nil.
-	evidence func(globalFlags, diagnosis.Pause) diagnosis.Fetcher
+	evidence func(GlobalFlags, diagnosis.Pause) diagnosis.Fetcher
 	// waited measures how long the user has waited, which the command prints at the end. If it is nil, the command prints the duration of
 	// its run instead.
 	waited *stopwatch
@@ -90,41 +92,42 @@ func exitOf(r runlog.Result) error {
 	case runlog.ResultSucceeded:
 		return nil
 	case runlog.ResultPartial:
-		return exitError{exitPartial}
+		return exitError{ExitPartial}
 	default:
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 }
 
-// execute runs one command line and returns its exit code.
-func execute(ctx context.Context, env *environment, args []string) int {
+// Run runs one command line and returns its exit code. Only Main handles signals. Another caller interrupts the command by cancelling ctx
+// with the cause ErrInterrupted.
+func Run(ctx context.Context, env *Environment, args []string) int {
 	return newInvocation(env).execute(ctx, args)
 }
 
 // exitCode returns the exit code for a command's error, and prints the error unless the command has already done so.
 func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err error) int {
 	if err == nil {
-		return exitDone
+		return ExitDone
 	}
 	list := inv.global.login.problem(ctx, err)
 	if exit, ok := errors.AsType[exitError](err); ok {
-		inv.streams.Diagnostics(list)
+		inv.Streams.Diagnostics(list)
 		return exit.code
 	}
 	if list == nil {
 		list = withGuardrailAdvice(problems(cmd, err))
 	}
-	code := exitFailed
-	if errors.Is(context.Cause(ctx), errInterrupted) {
-		code = exitInterrupted
+	code := ExitFailed
+	if errors.Is(context.Cause(ctx), ErrInterrupted) {
+		code = ExitInterrupted
 		list = diag.Errorf("interrupted", "").WithCode("interrupted")
 	}
-	if code != exitInterrupted || !inv.untilInterrupted {
-		inv.streams.Diagnostics(list)
+	if code != ExitInterrupted || !inv.untilInterrupted {
+		inv.Streams.Diagnostics(list)
 	}
 	if wantsJSON(cmd) {
-		if err := views.WriteJSON(inv.streams.Out, failureDocument(inv.streams, cmd, list)); err != nil {
-			inv.streams.Diagnostics(diag.From(err))
+		if err := views.WriteJSON(inv.Streams.Out, failureDocument(inv.Streams, cmd, list)); err != nil {
+			inv.Streams.Diagnostics(diag.From(err))
 		}
 	}
 	return code

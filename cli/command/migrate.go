@@ -85,27 +85,27 @@ func migration(in tasks.HandoverInput) (_ taskCall, question string) {
 }
 
 func checkMigration(ctx context.Context, inv *invocation, patterns []string, share string) error {
-	checked, served, err := checkStacks(ctx, inv.streams, *inv.global, patterns)
+	checked, served, err := checkStacks(ctx, inv.Streams, *inv.global, patterns)
 	if err != nil {
 		return err
 	}
 	doc := views.MigrationCheckDocument{Release: build.Number, Stacks: checked}
 	if !inv.json {
 		printMigrationCheck(ctx, inv, checked, len(served) > 0)
-	} else if err := views.WriteJSON(inv.streams.Out, doc); err != nil {
+	} else if err := views.WriteJSON(inv.Streams.Out, doc); err != nil {
 		return err
 	}
-	inv.streams.Diagnostics(served)
+	inv.Streams.Diagnostics(served)
 	if share != "" {
 		doc.Stacks = collections.Map(checked, tasks.CheckedStack.Shareable)
 		if err := saveJSON(share, doc); err != nil {
-			inv.streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()).WithCode("file_not_written"))
-			return exitError{exitFailed}
+			inv.Streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()).WithCode("file_not_written"))
+			return exitError{ExitFailed}
 		}
-		inv.streams.Notice("Saved %s, which has no names, IDs or values.", share)
+		inv.Streams.Notice("Saved %s, which has no names, IDs or values.", share)
 	}
 	if slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict != tasks.VerdictReady }) {
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	return nil
 }
@@ -119,8 +119,8 @@ func printMigrationCheck(ctx context.Context, inv *invocation, checked []tasks.C
 	}
 
 	direct := !served && adviseDirect(ctx, inv)
-	inv.streams.MigrationCheck(checked)
+	inv.Streams.MigrationCheck(checked)
 	if direct && slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict == tasks.VerdictReady }) {
-		inv.streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --bucket-only --assets`.")
+		inv.Streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --bucket-only --assets`.")
 	}
 }

@@ -37,7 +37,7 @@ import (
 // This file chooses the accounts, the regions and the credentials of `slipway migrate --check`.
 
 // checkStacks runs migrate --check. served has a warning for each of the accounts that another account's control plane serves.
-func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, patterns []string) (checked []tasks.CheckedStack, served diag.Diagnostics, _ error) {
+func checkStacks(ctx context.Context, streams *views.Streams, g GlobalFlags, patterns []string) (checked []tasks.CheckedStack, served diag.Diagnostics, _ error) {
 	clients, err := ownClients(ctx, g, onlyReads)
 	if err != nil {
 		return nil, nil, err

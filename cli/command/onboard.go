@@ -126,14 +126,14 @@ func runOnboard(ctx context.Context, inv *invocation, f *onboardFlags) error {
 		f.Regions = []string{cfg.Region}
 	}
 	if f.PrintTemplate {
-		return printOnboardingTemplate(inv.streams, f.Request)
+		return printOnboardingTemplate(inv.Streams, f.Request)
 	}
 	cfg.Region = cmp.Or(cfg.Region, f.Regions[0])
 	if f.Account, err = direct.Account(ctx, cfg); err != nil {
 		return err
 	}
 	if f.PlaneAccount == f.Account && !f.Destroy {
-		if f.Local, err = localPlane(ctx, inv.streams, cfg, *inv.global, f.Account); err != nil {
+		if f.Local, err = localPlane(ctx, inv.Streams, cfg, *inv.global, f.Account); err != nil {
 			return err
 		}
 	}
@@ -141,7 +141,7 @@ func runOnboard(ctx context.Context, inv *invocation, f *onboardFlags) error {
 }
 
 // complete fills in the defaults, and refuses flags that are invalid or contradict each other.
-func (f *onboardFlags) complete(g globalFlags) error {
+func (f *onboardFlags) complete(g GlobalFlags) error {
 	for i, region := range f.Regions {
 		f.Regions[i] = partition.Region(region)
 	}
@@ -183,7 +183,7 @@ func (f *onboardFlags) complete(g globalFlags) error {
 
 // localPlane describes the control plane that is installed in the account being onboarded. It reads the control plane's SSM parameter to
 // find the state bucket. If that read fails, it assumes the bucket name that `slipway bootstrap` would choose.
-func localPlane(ctx context.Context, streams *views.Streams, cfg aws.Config, g globalFlags, account string) (*bootstrap.Installation, error) {
+func localPlane(ctx context.Context, streams *views.Streams, cfg aws.Config, g GlobalFlags, account string) (*bootstrap.Installation, error) {
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	in := &bootstrap.Installation{Plane: g.Plane, Account: account, Region: cfg.Region}
 	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
@@ -191,7 +191,7 @@ func localPlane(ctx context.Context, streams *views.Streams, cfg aws.Config, g g
 	if unread == nil {
 		return in, nil
 	}
-	choice, err := stateBucketChoice(g)
+	choice, err := StateBucketChoice(g)
 	if err != nil {
 		return nil, err
 	}
@@ -214,21 +214,21 @@ func projectQualifier() (string, error) {
 // onboardAccount prepares an account for deploys. It shows the plan, asks for confirmation and applies the plan. It then prints the rule to add to
 // the admission policy (the file that says who may deploy which stacks).
 func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onboardFlags) error {
-	plan, err := onboarding.NewPlan(ctx, cfg, inv.clock, f.Request)
+	plan, err := onboarding.NewPlan(ctx, cfg, inv.Clock, f.Request)
 	if err != nil {
 		return err
 	}
 	doc := onboardDocument(f.Account, plan)
 	doc.DryRun = f.DryRun
-	inv.streams.OnboardPlan(doc)
-	noticeOfCDKNames(inv.streams, plan, f.Request)
-	inv.streams.Diagnostics(plan.Unchecked)
+	inv.Streams.OnboardPlan(doc)
+	noticeOfCDKNames(inv.Streams, plan, f.Request)
+	inv.Streams.Diagnostics(plan.Unchecked)
 	if role := plan.Role; role != nil {
 		doc.RoleARN = role.ARN
 		doc.ExecutionRole = doctor.ProposedRole(ctx, cfg, doctor.Proposal{
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
-		inv.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
+		inv.Streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
 		// doc.Rule is the rule for the admission policy that lets deploys use this role. It contains the role's external ID. A dry run that
 		// would create or change the role omits the rule, because the real run may generate a different ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
@@ -237,21 +237,21 @@ func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onb
 	}
 	switch {
 	case !plan.Changes():
-		inv.streams.Notice("There is nothing to change.")
+		inv.Streams.Notice("There is nothing to change.")
 	case !f.DryRun:
 		if !f.Yes {
-			if err := confirm(ctx, inv.streams, "Apply these changes to account "+f.Account+"?"); err != nil {
+			if err := confirm(ctx, inv.Streams, "Apply these changes to account "+f.Account+"?"); err != nil {
 				return err
 			}
 		}
-		if err := applyOnboarding(ctx, inv.streams, plan); err != nil {
+		if err := applyOnboarding(ctx, inv.Streams, plan); err != nil {
 			return err
 		}
 	}
 	if f.JSON {
-		return views.WriteJSON(inv.streams.Out, doc)
+		return views.WriteJSON(inv.Streams.Out, doc)
 	}
-	return printOnboarded(inv.streams, doc, plan.Role)
+	return printOnboarded(inv.Streams, doc, plan.Role)
 }
 
 // noticeOfCDKNames says what follows if a plan creates storage under the names of cdk bootstrap.

@@ -21,8 +21,8 @@ import (
 // imageBuilder is the environment variable that selects the command for building container images, as in the CDK CLI.
 const imageBuilder = "CDK_DOCKER"
 
-// openPlane opens the Plane for the mode that the flags select.
-func openPlane(ctx context.Context, g globalFlags) (p plane.Plane, err error) {
+// OpenPlane opens the Plane for the mode that the flags select.
+func OpenPlane(ctx context.Context, g GlobalFlags) (p plane.Plane, err error) {
 	switch {
 	case g.Local:
 		p, err = local.Open(ctx, local.Options{
@@ -42,8 +42,8 @@ func openPlane(ctx context.Context, g globalFlags) (p plane.Plane, err error) {
 	return p, nil
 }
 
-// stateBucketChoice reads the state bucket's name from the flags, the environment or the app's cdk.json.
-func stateBucketChoice(g globalFlags) (statebucket.Choice, error) {
+// StateBucketChoice reads the state bucket's name from the flags, the environment or the app's cdk.json.
+func StateBucketChoice(g GlobalFlags) (statebucket.Choice, error) {
 	appContext, err := projectContext()
 	if err != nil {
 		return statebucket.Choice{}, err
@@ -78,14 +78,14 @@ func checkStatePrefix(inv *invocation, cmd *cobra.Command) error {
 			return diag.Diagnostics{d}
 		}
 		d.Severity = diag.Warning
-		inv.streams.Diagnostics(diag.Diagnostics{d})
+		inv.Streams.Diagnostics(diag.Diagnostics{d})
 		break
 	}
 	return nil
 }
 
 // filesDir returns the directory in which a command keeps files for later commands.
-func (g *globalFlags) filesDir() string {
+func (g *GlobalFlags) filesDir() string {
 	if g.Local {
 		return g.LocalDir
 	}

@@ -13,12 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 )
 
-func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
+func openDirect(ctx context.Context, g GlobalFlags) (*direct.Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return nil, err
 	}
-	choice, err := stateBucketChoice(g)
+	choice, err := StateBucketChoice(g)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 }
 
 // usesCDKStorage reports whether --direct publishes assets to the storage of cdk bootstrap, even where Slipway has its own.
-func usesCDKStorage(g globalFlags, appContext map[string]any) bool {
+func usesCDKStorage(g GlobalFlags, appContext map[string]any) bool {
 	of, _ := appContext["cdkd"].(map[string]any)
 	stays, _ := of["useCdkBootstrapAssets"].(bool)
 	return g.CDKStorage || stays
@@ -58,7 +58,7 @@ func usesCDKStorage(g globalFlags, appContext map[string]any) bool {
 // chooseCredentials sets the role or profile for each account. A role on the command line overrides the account's entry in cdk.json. If
 // --role-arn is given exactly once, that role is also used for every account that has no entry in cdk.json. This prevents a stack from
 // being deployed with other credentials by mistake.
-func chooseCredentials(opts *direct.Options, g globalFlags, appContext map[string]any) error {
+func chooseCredentials(opts *direct.Options, g GlobalFlags, appContext map[string]any) error {
 	configured, err := synth.Accounts(appContext)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func chooseCredentials(opts *direct.Options, g globalFlags, appContext map[strin
 		opts.Role = g.RoleARN
 	}
 	opts.LoadProfile = func(ctx context.Context, name string) (aws.Config, error) {
-		return awsConfig(ctx, globalFlags{Profile: name, Region: g.Region, login: g.login})
+		return awsConfig(ctx, GlobalFlags{Profile: name, Region: g.Region, login: g.login})
 	}
 	return nil
 }

@@ -44,13 +44,13 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 		if account, err = direct.Account(ctx, cfg); err != nil {
 			return "", err
 		}
-		inv.streams.Notice("No mode is set, and account %s has no control plane in %s.", account, cfg.Region)
+		inv.Streams.Notice("No mode is set, and account %s has no control plane in %s.", account, cfg.Region)
 	case errors.Is(notFound, errNoCredentials), errors.Is(checkCredentials(ctx, cfg), errNoCredentials):
-		inv.streams.Notice("No mode is set, and no AWS credentials were found.")
+		inv.Streams.Notice("No mode is set, and no AWS credentials were found.")
 	default:
 		return "", notFound // Only the region is missing, so the account may have a control plane.
 	}
-	choice, err := inv.streams.Choose(ctx, "Where should this command run?", []views.Answer{localChoice, directChoice, planeChoice})
+	choice, err := inv.Streams.Choose(ctx, "Where should this command run?", []views.Answer{localChoice, directChoice, planeChoice})
 	switch {
 	case err != nil:
 		return "", err
@@ -58,7 +58,7 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 		return "", notFound
 	case choice == localChoice:
 		// The sandbox is never saved in cdk.json, because a pipeline would then succeed without deploying anything.
-		inv.streams.Notice("Using the sandbox for this command. Pass --local to skip the question.")
+		inv.Streams.Notice("Using the sandbox for this command. Pass --local to skip the question.")
 		return "--local=true", nil
 	case account == "":
 		return "", refusal("credentials_unavailable", "this mode needs AWS credentials",
@@ -85,7 +85,7 @@ type setUp struct {
 
 // missingSetUp returns what --direct is known to lack in an account. The storage of cdk bootstrap is enough for assets.
 func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account string) (missing setUp, _ error) {
-	choice, err := stateBucketChoice(*inv.global)
+	choice, err := StateBucketChoice(*inv.global)
 	if err != nil {
 		return missing, err
 	}
@@ -116,7 +116,7 @@ func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account 
 
 // lacksAssetStorage reports whether AWS confirms that the region has neither Slipway's asset storage nor that of cdk bootstrap.
 func lacksAssetStorage(ctx context.Context, inv *invocation, cfg aws.Config, bucket statebucket.Found) (bool, error) {
-	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.clock}
+	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.Clock}
 	if own, err := assetstore.Read(ctx, objects, cfg.Region); err != nil || own.Bucket != "" {
 		return false, err
 	}
@@ -137,8 +137,8 @@ func runSetUp(ctx context.Context, inv *invocation, account string, flags ...str
 			args = append(args, "--"+f[0]+"="+f[1])
 		}
 	}
-	inv.streams.Notice("This mode needs a set-up first.")
-	if code := inv.executeAnother(ctx, args); code != exitDone {
+	inv.Streams.Notice("This mode needs a set-up first.")
+	if code := inv.executeAnother(ctx, args); code != ExitDone {
 		return exitError{code}
 	}
 	return nil
@@ -148,19 +148,19 @@ func runSetUp(ctx context.Context, inv *invocation, account string, flags ...str
 func offerToSaveDirect(ctx context.Context, inv *invocation) error {
 	const skip = "Pass --direct to select this mode without a question."
 	if !exists(settingsFile) || wouldHideUserSettings() {
-		inv.streams.Notice(skip)
+		inv.Streams.Notice(skip)
 		return nil
 	}
-	yes, err := inv.streams.Ask(ctx, "Save direct as this app's mode in cdk.json?")
+	yes, err := inv.Streams.Ask(ctx, "Save direct as this app's mode in cdk.json?")
 	if err != nil {
 		return err
 	}
 	if !yes {
-		inv.streams.Notice(skip)
+		inv.Streams.Notice(skip)
 		return nil
 	}
 	if err := saveMode(settingsFile, directChoice.Name); err != nil {
-		inv.streams.Diagnostics(diag.Diagnostics{{
+		inv.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "file_not_written", Summary: "the mode could not be saved in cdk.json", Detail: err.Error(),
 			Next: `Add "slipway": {"mode": "direct"} to its "context", or pass --direct.`,
 		}})
@@ -182,7 +182,7 @@ func chooseWhatToBootstrap(ctx context.Context, inv *invocation, f *bootstrapFla
 	if !inv.modeUnset || !inv.mayAsk || f.saysWhatToSetUp() || !hasNoControlPlane(ctx, *inv.global) {
 		return false, nil
 	}
-	choice, err := inv.streams.Choose(ctx, "Where should your deploys run?", []views.Answer{directChoice, planeChoice})
+	choice, err := inv.Streams.Choose(ctx, "Where should your deploys run?", []views.Answer{directChoice, planeChoice})
 	switch {
 	case err != nil:
 		return false, err
@@ -198,12 +198,12 @@ func chooseWhatToBootstrap(ctx context.Context, inv *invocation, f *bootstrapFla
 }
 
 // hasNoControlPlane reports whether AWS confirms that the control plane does not exist.
-func hasNoControlPlane(ctx context.Context, g globalFlags) bool {
+func hasNoControlPlane(ctx context.Context, g GlobalFlags) bool {
 	return errors.Is(findControlPlane(ctx, g), descriptor.ErrNoPlane)
 }
 
 // findControlPlane returns nil if the control plane's descriptor can be read.
-func findControlPlane(ctx context.Context, g globalFlags) error {
+func findControlPlane(ctx context.Context, g GlobalFlags) error {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ const connected = "connected with "
 
 const plainSettings = "{\r\n\t\"app\": \"false\"\r\n}\r\n"
 
-func (n newcomer) environment(t *testing.T, typed string) (env *environment, output func() string) {
+func (n newcomer) environment(t *testing.T, typed string) (env *Environment, output func() string) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		jsonError := func(code string) {
 			w.WriteHeader(http.StatusBadRequest)
@@ -67,19 +67,19 @@ func (n newcomer) environment(t *testing.T, typed string) (env *environment, out
 		own[name] = value
 		t.Setenv(name, value)
 	}
-	env.getenv = func(name string) string { return own[name] }
-	env.streams.In = iotest.OneByteReader(strings.NewReader(typed))
-	env.streams.InTerminal = !n.noTerminal
-	env.streams.Err.Terminal = !n.noTerminal
-	env.streams.Err.Size = func() (int, int) { return 500, 50 }
-	env.open = func(ctx context.Context, g globalFlags) (plane.Plane, error) {
+	env.Getenv = func(name string) string { return own[name] }
+	env.Streams.In = iotest.OneByteReader(strings.NewReader(typed))
+	env.Streams.InTerminal = !n.noTerminal
+	env.Streams.Err.Terminal = !n.noTerminal
+	env.Streams.Err.Size = func() (int, int) { return 500, 50 }
+	env.Open = func(ctx context.Context, g GlobalFlags) (plane.Plane, error) {
 		switch {
 		case g.Local:
 			return nil, errors.New(connected + "--local in " + g.Region)
 		case g.Direct:
 			return nil, errors.New(connected + "--direct as " + cmp.Or(g.RoleARN, "the user"))
 		}
-		return openPlane(ctx, g)
+		return OpenPlane(ctx, g)
 	}
 	return env, func() string { return errs.String() + out.String() }
 }
@@ -137,7 +137,7 @@ func TestACommandWithoutAModeAsks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			env, output := c.environment(t, c.typed)
-			execute(t.Context(), env, strings.Fields(c.line))
+			Run(t.Context(), env, strings.Fields(c.line))
 			if strings.Contains(output(), question) != c.asks {
 				t.Errorf("want a question: %t\n%s", c.asks, output())
 			}
@@ -156,7 +156,7 @@ func TestACommandWithoutAModeAsks(t *testing.T) {
 func TestSavingTheModeDoesNotHideTheUsersSettings(t *testing.T) {
 	env, output := newcomer{hasBuckets: true}.environment(t, "2\ny\n")
 	testfiles.Write(t, ".", ".cdk.json", `{"context": {"slipway": {"stateBucket": "ours"}}}`)
-	execute(t.Context(), env, []string{"state", "list"})
+	Run(t.Context(), env, []string{"state", "list"})
 	if got, err := os.ReadFile("cdk.json"); err != nil || string(got) != plainSettings || !strings.Contains(output(), connected+"--direct") {
 		t.Errorf("cdk.json is %q, %v:\n%s", got, err, output())
 	}
@@ -166,9 +166,9 @@ func TestTheControlPlaneIsPreviewedWithItsCodeBucketAndRole(t *testing.T) {
 	asm := planeAssembly(t)
 	env, output := newcomer{}.environment(t, "3\nn\n")
 	env.packagedAssembly = asm
-	code := execute(t.Context(), env, []string{"deploy"})
+	code := Run(t.Context(), env, []string{"deploy"})
 	for _, part := range []string{"state bucket", "code bucket", "execution role slipway-", "the control plane consists of", "nothing was created"} {
-		if code != exitFailed || !strings.Contains(output(), part) {
+		if code != ExitFailed || !strings.Contains(output(), part) {
 			t.Errorf("exit code %d, want %q:\n%s", code, part, output())
 		}
 	}
@@ -188,7 +188,7 @@ func TestTheAdviceOfAMigrationCheckHasAMode(t *testing.T) {
 		adviseDirect(t.Context(), inv)
 		checked := tasks.NewCheckedStack(addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "Data"})
 		checked.Verdict = tasks.VerdictReady
-		inv.streams.MigrationCheck([]tasks.CheckedStack{checked})
+		inv.Streams.MigrationCheck([]tasks.CheckedStack{checked})
 		if !strings.Contains(output(), want) {
 			t.Errorf("want %s:\n%s", want, output())
 		}
@@ -201,11 +201,11 @@ func TestCompletionDoesNotStartACredentialProcess(t *testing.T) {
 	testfiles.Write(t, dir, "config", "[default]\nregion = eu-west-1\ncredential_process = touch "+started+"\n")
 	variables := []string{"AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_CONFIG_FILE=" + filepath.Join(dir, "config")}
 	env, _ := newcomer{variables: variables}.environment(t, "")
-	execute(t.Context(), env, []string{"__complete", "outputs", ""})
+	Run(t.Context(), env, []string{"__complete", "outputs", ""})
 	if exists(started) {
 		t.Error("the completion has started the process")
 	}
-	execute(t.Context(), env, []string{"state", "list"})
+	Run(t.Context(), env, []string{"state", "list"})
 	if !exists(started) {
 		t.Error("the test can't see the process")
 	}

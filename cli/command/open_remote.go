@@ -28,7 +28,7 @@ import (
 const defaultPlane = descriptor.DefaultName
 
 // openRemote connects to the control plane selected by the flags, in the account and region of the user's AWS configuration.
-func openRemote(ctx context.Context, g globalFlags) (plane.Plane, error) {
+func openRemote(ctx context.Context, g GlobalFlags) (plane.Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func openRemote(ctx context.Context, g globalFlags) (plane.Plane, error) {
 }
 
 // findPlane connects to the control plane in the account and region of cfg. Only `slipway cancel` accepts an outdated one.
-func findPlane(ctx context.Context, cfg aws.Config, g globalFlags) (*remote.Plane, error) {
+func findPlane(ctx context.Context, cfg aws.Config, g GlobalFlags) (*remote.Plane, error) {
 	if g.cancels {
 		return remote.OpenToCancel(ctx, cfg, g.Plane)
 	}
@@ -70,7 +70,7 @@ func findPlane(ctx context.Context, cfg aws.Config, g globalFlags) (*remote.Plan
 }
 
 // prepareInstallation applies --plane-region and --account for commands that set up or inspect the caller's own account.
-func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
+func prepareInstallation(cmd *cobra.Command, g *GlobalFlags) error {
 	name := commandName(cmd)
 	given := cmd.Flags().Changed
 	if g.Local || !slices.Contains([]string{"bootstrap", "doctor", "onboard"}, name) {

@@ -25,7 +25,7 @@ func addOptionFlags(cmd *cobra.Command, name string, given *option.Given) {
 }
 
 // addGlobalOptionFlags adds the flags of option.Table that are kept with the global flags.
-func addGlobalOptionFlags(root *cobra.Command, global *globalFlags) {
+func addGlobalOptionFlags(root *cobra.Command, global *GlobalFlags) {
 	variables := map[string]any{"state-account": &global.StateAccount}
 	for _, o := range option.Table {
 		for _, f := range o.Flags {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
@@ -47,22 +48,22 @@ func TestAnOperationWithoutAConnectionFailsInAboutThreeMinutes(t *testing.T) {
 		deploy := in.hang(deployIncident)
 		time.Sleep(2 * time.Minute)
 
-		deploy.ends(exitFailed).has("NotConnected", "no connection to aws.invalid").lacks("may have had its effect")
-		in.run(exitDone, "diagnose Shop").has("the service's endpoint can't be reached").lacks("stabilize")
+		deploy.ends(ExitFailed).Has("NotConnected", "no connection to aws.invalid").Lacks("may have had its effect")
+		in.run(ExitDone, "diagnose Shop").Has("the service's endpoint can't be reached").Lacks("stabilize")
 	})
 }
 
 func TestAnUpdateWithoutAConnectionNeedsNoRevert(t *testing.T) {
 	inEachIncident(t, pendingStream, func(in hangingShop) {
 		in.stall(false)
-		in.run(exitDone, deployIncident)
+		in.run(ExitDone, deployIncident)
 		testfiles.Write(in, "app", "Shop.json", `{"Resources": {"Slow": {"Type": "AWS::Kinesis::Stream", "Properties": {"Name": "slow", "RetentionPeriodHours": 48}}}}`)
 
 		in.perimeter.blocked.Store(true)
 		deploy := in.hang(deployIncident)
 		time.Sleep(150 * time.Second)
 
-		deploy.ends(exitFailed).has("NotConnected", "rolled back after 1 failed")
+		deploy.ends(ExitFailed).Has("NotConnected", "rolled back after 1 failed")
 	})
 }
 
@@ -70,9 +71,9 @@ func TestACancellationEndsAnOperationWithoutAConnection(t *testing.T) {
 	inEachIncident(t, pendingStream, func(in hangingShop) {
 		in.perimeter.blocked.Store(true)
 		deploy := in.hang(deployIncident)
-		in.run(exitDone, "cancel Shop")
+		in.run(ExitDone, "cancel Shop")
 
-		deploy.ends(exitFailed).has("CANCELLED", "no connection to aws.invalid")
+		deploy.ends(ExitFailed).Has("CANCELLED", "no connection to aws.invalid")
 	})
 }
 
@@ -85,36 +86,36 @@ func TestACreateThatHadAConnectionOutwaitsAnOutage(t *testing.T) {
 		time.Sleep(4 * time.Minute)
 
 		in.perimeter.blocked.Store(false)
-		deploy.ends(exitDone).has("1 created").lacks("NotConnected")
+		deploy.ends(ExitDone).Has("1 created").Lacks("NotConnected")
 	})
 }
 
 func TestARollbackWaitsForTheLock(t *testing.T) {
 	inEachIncident(t, pendingStream, func(in hangingShop) {
 		deploy := in.hang(deployIncident)
-		in.run(exitFailed, "rollback Shop --yes --wait-for-lock 20s").has("another run has its lock")
+		in.run(ExitFailed, "rollback Shop --yes --wait-for-lock 20s").Has("another run has its lock")
 
 		rollback := in.hang("rollback Shop --yes --wait-for-lock 10m")
-		in.run(exitDone, "cancel Shop")
-		deploy.ends(exitFailed)
+		in.run(ExitDone, "cancel Shop")
+		deploy.ends(ExitFailed)
 		in.stall(false)
 
-		rollback.ends(exitDone).has("1 deleted", "Waiting for up to 10m")
+		rollback.ends(ExitDone).Has("1 deleted", "Waiting for up to 10m")
 	})
 }
 
 func TestEveryViewNamesAnUnfinishedResource(t *testing.T) {
 	inEachIncident(t, pendingStream, func(in hangingShop) {
 		deploy := in.hang(deployIncident)
-		in.run(exitDone, "cancel Shop")
-		deploy.ends(exitFailed)
+		in.run(ExitDone, "cancel Shop")
+		deploy.ends(ExitFailed)
 
-		in.run(exitDone, "diagnose Shop").has("the run has left Slow unfinished; AWS goes on")
-		in.run(exitDone, "drift Shop").has("1 unchecked", "its create is unfinished").lacks("1 in sync")
-		show := in.start("state show Shop" + directMode).ends(exitDone).has("Unfinished: Slow.")
+		in.run(ExitDone, "diagnose Shop").Has("the run has left Slow unfinished; AWS goes on")
+		in.run(ExitDone, "drift Shop").Has("1 unchecked", "its create is unfinished").Lacks("1 in sync")
+		show := in.start("state show Shop" + directMode).ends(ExitDone).Has("Unfinished: Slow.")
 
 		in.stall(false)
-		in.start(show.advised("rollback") + " --yes").ends(exitDone)
+		in.start(advisedIn(show, "rollback") + " --yes").ends(ExitDone)
 	})
 }
 
@@ -132,14 +133,7 @@ func TestExpiredKeysNameBothWaysOutOfTheDeploysThatHaveBegun(t *testing.T) {
 	c := &change{backend: &backend{plane: planeWithoutCapabilities{}}, command: runlog.CommandDeploy}
 	advice := expiredCredentialsAdvice([]*assembly.Stack{{Name: "Data"}, {Name: "Web"}, {Name: "Later"}}, begun.stacks, "RUN", c)
 
-	printed{t, advice}.has("To go forward, repeat the command.", "`slipway rollback 111122223333/eu-west-1/Web`")
-}
-
-func TestTheExamplePipelinesSessionOutlastsTheWaitForAService(t *testing.T) {
-	const fourHours = ": 14400\n"
-
-	printed{t, string(pipelineExample(t, "direct/role.yaml"))}.has("MaxSessionDuration" + fourHours)
-	printed{t, string(pipelineExample(t, "direct/github.yml"))}.has("role-duration-seconds" + fourHours)
+	clitest.Output(t, advice).Has("To go forward, repeat the command.", "`slipway rollback 111122223333/eu-west-1/Web`")
 }
 
 type planeWithoutCapabilities struct{ plane.Plane }

@@ -171,17 +171,17 @@ func (b *backend) printOutputsByStack(ctx context.Context, places []locate.Place
 	}
 	switch {
 	case b.json:
-		return views.WriteJSON(b.streams.Out, byStack)
+		return views.WriteJSON(b.Streams.Out, byStack)
 	case printsEnvFile(b.cmd):
-		return printEnv(b.streams, withoutGenerated(b.streams, byStack), declared)
+		return printEnv(b.Streams, withoutGenerated(b.Streams, byStack), declared)
 	}
 	maps.DeleteFunc(byStack, func(_ string, outputs map[string]any) bool { return len(outputs) == 0 })
 	if len(byStack) == 0 {
-		b.streams.Notice("The selected stacks have no outputs.")
+		b.Streams.Notice("The selected stacks have no outputs.")
 	}
 	for _, stack := range slices.Sorted(maps.Keys(byStack)) {
-		b.streams.Text("%s", stack)
-		b.streams.Outputs(byStack[stack], "  ")
+		b.Streams.Text("%s", stack)
+		b.Streams.Outputs(byStack[stack], "  ")
 	}
 	return nil
 }
@@ -218,22 +218,22 @@ func printOutputs(inv *invocation, stack string, outputs map[string]any, names [
 		}
 		outputs = map[string]any{name: v}
 		if printsEnvFile(inv.cmd) {
-			return printEnv(inv.streams, map[string]map[string]any{stack: outputs}, nil)
+			return printEnv(inv.Streams, map[string]map[string]any{stack: outputs}, nil)
 		}
 		if !inv.json {
-			return inv.streams.OutputValue(v)
+			return inv.Streams.OutputValue(v)
 		}
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, map[string]map[string]any{stack: outputs})
+		return views.WriteJSON(inv.Streams.Out, map[string]map[string]any{stack: outputs})
 	}
 	if len(outputs) == 0 {
-		inv.streams.Notice("Stack %s has no outputs.", stack)
+		inv.Streams.Notice("Stack %s has no outputs.", stack)
 	}
 	if printsEnvFile(inv.cmd) {
-		return printEnv(inv.streams, withoutGenerated(inv.streams, map[string]map[string]any{stack: outputs}), nil)
+		return printEnv(inv.Streams, withoutGenerated(inv.Streams, map[string]map[string]any{stack: outputs}), nil)
 	}
-	inv.streams.Outputs(outputs, "")
+	inv.Streams.Outputs(outputs, "")
 	return nil
 }
 

@@ -26,7 +26,7 @@ import (
 
 // ownClients returns AWS clients that use the user's own credentials. For other accounts, they use the same roles and profiles as
 // --direct. The clients need no state bucket and no control plane. The adjust callback is applied to every aws.Config.
-func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.Config) (*accounts.Accounts, error) {
+func ownClients(ctx context.Context, g GlobalFlags, adjust func(aws.Config) aws.Config) (*accounts.Accounts, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.
 
 // ownEvidence returns a function that fetches the AWS logs that explain a failure. It uses the user's own credentials, and loads them on
 // first use. It reads logs as `slipway logs` does.
-func ownEvidence(g globalFlags, pause diagnosis.Pause) diagnosis.Fetcher {
+func ownEvidence(g GlobalFlags, pause diagnosis.Pause) diagnosis.Fetcher {
 	return func(ctx context.Context, lead diagnosis.Lead) []diagnosis.Evidence {
 		there := g
 		there.Region = lead.Stack.Region
@@ -73,7 +73,7 @@ func ownEvidence(g globalFlags, pause diagnosis.Pause) diagnosis.Fetcher {
 
 // awsLogs returns the readers of log groups in AWS. They first use the mode's readers, or the user's own credentials if it has none. After a
 // denial, they use the account's read-only role. region is used if the flags name none.
-func awsLogs(ctx context.Context, g globalFlags, region string, clk clock.Clock, ofMode logReaders) (first logReaders, err error) {
+func awsLogs(ctx context.Context, g GlobalFlags, region string, clk clock.Clock, ofMode logReaders) (first logReaders, err error) {
 	g.Region = cmp.Or(g.Region, region)
 	first = ofMode
 	if first == nil {
@@ -85,13 +85,13 @@ func awsLogs(ctx context.Context, g globalFlags, region string, clk clock.Clock,
 }
 
 // withReadOnlyRole returns readers that use the account's read-only role after a denial.
-func withReadOnlyRole(first logReaders, g globalFlags, clk clock.Clock) logReaders {
+func withReadOnlyRole(first logReaders, g GlobalFlags, clk clock.Clock) logReaders {
 	roles := &readonlyrole.Sessions{Config: func(ctx context.Context) (aws.Config, error) { return awsConfig(ctx, g) }, Path: planeRolePath(g)}
 	return awslogs.WithReadOnlyRole(first, roles, clk)
 }
 
 // planeRolePath returns a function that reads the IAM path of the control plane's roles. It returns "" if no control plane is found.
-func planeRolePath(g globalFlags) func(context.Context) string {
+func planeRolePath(g GlobalFlags) func(context.Context) string {
 	return func(ctx context.Context) string {
 		cfg, err := awsConfig(ctx, g)
 		if err != nil {
@@ -108,7 +108,7 @@ func planeRolePath(g globalFlags) func(context.Context) string {
 
 // ownLogs returns the readers of log groups for a caller of a control plane. They use the user's own credentials, because logs can contain
 // secrets and never pass through the control plane.
-func ownLogs(ctx context.Context, g globalFlags, clk clock.Clock) (logReaders, error) {
+func ownLogs(ctx context.Context, g GlobalFlags, clk clock.Clock) (logReaders, error) {
 	clients, err := ownClients(ctx, g, func(cfg aws.Config) aws.Config { return cfg })
 	if err != nil {
 		return nil, err

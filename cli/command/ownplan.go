@@ -25,7 +25,7 @@ func (c *change) needsNoPlanRun() bool {
 // if the plan had been requested separately. If the user presses Ctrl-C during the wait, the result contains no plans. The caller must
 // still follow the run, because the code that follows a run also cancels it.
 func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned, error) {
-	c.streams.Working("Planning " + subject(c.stacks))
+	c.Streams.Working("Planning " + subject(c.stacks))
 	sub.ShowPlan = true
 	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, sub)
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:
-		c.streams.Notice("The plan of run %s can't be shown: %v", runID, err)
+		c.Streams.Notice("The plan of run %s can't be shown: %v", runID, err)
 	case list == nil:
 		return planned{}, planFailureReason(header, c.stacks, sub.Parameters, c.selector.Home)
 	default:
@@ -61,7 +61,7 @@ const turnPoll = 2 * time.Second
 // awaitTurn names the earlier deploys that a run waits for, until it is planned. With --detach it returns true at the first of them.
 // It leaves errors to the next read of the run.
 func (c *change) awaitTurn(ctx context.Context, runID string) (detached bool) {
-	for began := c.clock.Now(); ; {
+	for began := c.Clock.Now(); ; {
 		h, err := c.plane.Log().Header(ctx, runID)
 		inLine := h.Waiting.Kind() == runlog.ForRun
 		switch {
@@ -74,12 +74,12 @@ func (c *change) awaitTurn(ctx context.Context, runID string) (detached bool) {
 			c.noticeEarlierRun(h)
 		}
 
-		if c.clock.Sleep(ctx, min(max(c.clock.Now().Sub(began)/20, approvalPoll/5), turnPoll)) != nil {
+		if c.Clock.Sleep(ctx, min(max(c.Clock.Now().Sub(began)/20, approvalPoll/5), turnPoll)) != nil {
 			return false
 		}
 	}
 }
 
 func (c *change) noticeEarlierRun(h runlog.Header) {
-	c.streams.Notice("Run %s waits, because %s. It is planned afterwards, and may then need an approval.", h.RunID, h.Waiting.Reason)
+	c.Streams.Notice("Run %s waits, because %s. It is planned afterwards, and may then need an approval.", h.RunID, h.Waiting.Reason)
 }

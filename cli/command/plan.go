@@ -40,7 +40,7 @@ func (f *aheadFlags) laterDeploy(ctx context.Context, b *backend, args []string)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.flags.check(b.streams, f.given); err != nil {
+	if err := c.flags.check(b.Streams, f.given); err != nil {
 		return nil, err
 	}
 	return c, c.completeOptions(ctx)
@@ -120,18 +120,18 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 		return err
 	}
 	if inv.json {
-		err = views.WriteJSON(inv.streams.Out, file)
+		err = views.WriteJSON(inv.Streams.Out, file)
 	} else {
-		inv.streams.Plan(inv.streams.Out, file.Plan, views.Detail)
+		inv.Streams.Plan(inv.Streams.Out, file.Plan, views.Detail)
 	}
 	if f.Out != "" {
 		inv.requests.SavePlan(file)
-		inv.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", f.Out, file.Assembly)
+		inv.Streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", f.Out, file.Assembly)
 	} else if !inv.json {
-		inv.streams.Notice("This plan is not saved. To save it for a later deploy, pass --out FILE.")
+		inv.Streams.Notice("This plan is not saved. To save it for a later deploy, pass --out FILE.")
 	}
 	if err == nil && f.Fail && plancheck.Count(file.Plan).Any() {
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	return err
 }
@@ -139,7 +139,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 // planFile plans a deploy that will be executed later.
 func (c *change) planFile(ctx context.Context) (file planfile.File, err error) {
 	file = planfile.File{
-		Version: planfile.Version, CreatedAt: c.clock.Now().UTC(), Simulated: c.plane.Capabilities().Simulation != nil,
+		Version: planfile.Version, CreatedAt: c.Clock.Now().UTC(), Simulated: c.plane.Capabilities().Simulation != nil,
 		Assembly: c.asm.Dir, Options: c.options.Options, Parameters: map[string]map[string]string{},
 	}
 	// Store the assembly's path relative to the working directory if possible. The CI job that deploys the plan may check out the project

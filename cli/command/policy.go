@@ -55,11 +55,11 @@ func runPolicyShow(ctx context.Context, inv *invocation) (err error) {
 	if err != nil {
 		return err
 	}
-	inv.streams.Diagnostics(warnings)
+	inv.Streams.Diagnostics(warnings)
 	if inv.json {
-		return writePolicy(inv.streams, views.PolicyDocument{Location: stored.location, Warnings: warnings}, body)
+		return writePolicy(inv.Streams, views.PolicyDocument{Location: stored.location, Warnings: warnings}, body)
 	}
-	return views.WriteStored(inv.streams.Out, body)
+	return views.WriteStored(inv.Streams.Out, body)
 }
 
 func newPolicyCheck(inv *invocation) *cobra.Command {
@@ -104,16 +104,16 @@ func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err er
 // reportPolicy checks a policy and prints the result.
 func reportPolicy(inv *invocation, location string, body []byte, target policyfile.Target, warnings diag.Diagnostics) error {
 	target.Strict = true
-	target.Now = inv.clock.Now()
+	target.Now = inv.Clock.Now()
 	_, found := policyfile.Check(body, target)
 	if found = append(warnings, found...); found.HasErrors() {
 		return found
 	}
-	inv.streams.Diagnostics(found)
+	inv.Streams.Diagnostics(found)
 	if inv.json {
-		return writePolicy(inv.streams, views.PolicyDocument{Location: location, Warnings: found}, body)
+		return writePolicy(inv.Streams, views.PolicyDocument{Location: location, Warnings: found}, body)
 	}
-	inv.streams.Text("%s has no errors.", location)
+	inv.Streams.Text("%s has no errors.", location)
 	return nil
 }
 

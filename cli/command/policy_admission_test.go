@@ -18,8 +18,8 @@ import (
 
 func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 	o := operator{t, t.TempDir()}
-	o.run(exitDone, "policy show", "there is no slipway/policy.json", `"principals": [ "*" ]`)
-	o.run(exitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
+	o.run(ExitDone, "policy show", "there is no slipway/policy.json", `"principals": [ "*" ]`)
+	o.run(ExitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
 	role := o.resource("SlipwayExecutionRole", "Role").Attributes
 	arn, id := fmt.Sprint(role["Arn"]), fmt.Sprint(role["RoleId"])
 	file := o.file("policy.json", `{"version": 1, "rules": [
@@ -27,40 +27,40 @@ func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 		{"name": "prod", "principals": ["`+arn+`"], "stacks": ["*-prod"], "roles": ["`+arn+`"], "approval": {"by": ["AIDALEAD"], "when": ["destructive"]}},
 		{"inboxes": ["web"], "stacks": ["web-*"], "options": ["noRollback"]}
 	]}`)
-	if printed := o.run(exitDone, "policy check "+file, "has no errors"); strings.Contains(printed, "ARN") {
+	if printed := o.run(ExitDone, "policy check "+file, "has no errors"); strings.Contains(printed, "ARN") {
 		t.Errorf("the check warns of an ARN that `policy put` accepts:\n%s", printed)
 	}
-	o.run(exitDone, "policy explain "+arn+" deploy web-prod --file "+file, "allowed by rule 1")
-	o.run(exitDone, "policy put --dry-run "+file, `+ // Production needs`)
-	o.run(exitFailed, "policy put "+file, "--yes")
-	o.run(exitDone, "policy check", "there is no slipway/policy.json")
+	o.run(ExitDone, "policy explain "+arn+" deploy web-prod --file "+file, "allowed by rule 1")
+	o.run(ExitDone, "policy put --dry-run "+file, `+ // Production needs`)
+	o.run(ExitFailed, "policy put "+file, "--yes")
+	o.run(ExitDone, "policy check", "there is no slipway/policy.json")
 
-	o.run(exitDone, "policy put --yes --json "+file, `"stored": true`)
-	stored := o.run(exitDone, "policy show", "// Production needs a second person.", `[/* `+arn+` */ "`+id+`:*"]`)
-	listed := regexp.MustCompile(`\S+ +policy-put`).FindString(o.run(exitDone, "runs list --since 1h"))
-	if shown := o.run(exitDone, "runs show "+strings.Fields(listed)[0], "policy digest"); strings.Contains(shown, "expired") {
+	o.run(ExitDone, "policy put --yes --json "+file, `"stored": true`)
+	stored := o.run(ExitDone, "policy show", "// Production needs a second person.", `[/* `+arn+` */ "`+id+`:*"]`)
+	listed := regexp.MustCompile(`\S+ +policy-put`).FindString(o.run(ExitDone, "runs list --since 1h"))
+	if shown := o.run(ExitDone, "runs show "+strings.Fields(listed)[0], "policy digest"); strings.Contains(shown, "expired") {
 		t.Errorf("the record of policy put is said to have expired:\n%s", shown)
 	}
-	o.run(exitDone, "policy put "+file, "nothing to change")
+	o.run(ExitDone, "policy put "+file, "nothing to change")
 	for _, broken := range []string{`{"version": 1, "rules": [{"stack": []}]}`, `{"version": 1`, `{"version": 1, "plans": [{"name": "p", "cel": "1 +"}]}`} {
-		o.run(exitFailed, "policy put --yes "+o.file("broken.json", broken), "nothing was stored")
+		o.run(ExitFailed, "policy put --yes "+o.file("broken.json", broken), "nothing was stored")
 	}
-	o.run(exitFailed, "policy put --yes "+o.file("gone.json", `{"version": 1, "rules": [{"principals": ["`+arn+`-gone"]}]}`), "can't be found")
-	if now := o.run(exitDone, "policy show"); now != stored {
+	o.run(ExitFailed, "policy put --yes "+o.file("gone.json", `{"version": 1, "rules": [{"principals": ["`+arn+`-gone"]}]}`), "can't be found")
+	if now := o.run(ExitDone, "policy show"); now != stored {
 		t.Errorf("a refused file has changed the policy to %s", now)
 	}
 
-	o.run(exitDone, "policy explain "+id+":ann deploy web-prod", "rule 2: it is not for "+id+":ann", "role: "+arn, "approval: by AIDALEAD, if the plan is destructive")
-	o.run(exitDone, "policy explain "+arn+" plan web-prod", "approval: none")
-	o.run(exitFailed, "policy explain "+arn+" deploy web-prod --option noRollback", "rule 1 (prod): it does not allow the option noRollback", "refused")
-	o.run(exitDone, "policy explain inbox/web deploy web-prod --option noRollback", "allowed by rule 2", "role: none")
-	o.run(exitFailed, "policy explain inbox/web deploy web-prod --account 444455556666", "in account 444455556666")
-	o.run(exitFailed, "policy explain inbox/web deplyo web-prod", `there is no command "deplyo"`)
+	o.run(ExitDone, "policy explain "+id+":ann deploy web-prod", "rule 2: it is not for "+id+":ann", "role: "+arn, "approval: by AIDALEAD, if the plan is destructive")
+	o.run(ExitDone, "policy explain "+arn+" plan web-prod", "approval: none")
+	o.run(ExitFailed, "policy explain "+arn+" deploy web-prod --option noRollback", "rule 1 (prod): it does not allow the option noRollback", "refused")
+	o.run(ExitDone, "policy explain inbox/web deploy web-prod --option noRollback", "allowed by rule 2", "role: none")
+	o.run(ExitFailed, "policy explain inbox/web deploy web-prod --account 444455556666", "in account 444455556666")
+	o.run(ExitFailed, "policy explain inbox/web deplyo web-prod", `there is no command "deplyo"`)
 }
 
 func TestThePolicyCommandsKnowFreezes(t *testing.T) {
 	o := operator{t, t.TempDir()}
-	o.run(exitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
+	o.run(ExitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
 	role := o.resource("SlipwayExecutionRole", "Role").Attributes
 	arn := fmt.Sprint(role["Arn"])
 	file := o.file("policy.json", `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "commands": ["*"]}], "freezes": [
@@ -68,13 +68,13 @@ func TestThePolicyCommandsKnowFreezes(t *testing.T) {
 		{"reason": "the sale", "until": "2999-01-01T00:00:00+01:00", "stacks": ["*-prod"], "except": ["`+arn+`"]}
 	]}`)
 
-	o.run(exitDone, "policy check "+file, "freeze 1 has ended", "has no errors")
-	o.run(exitDone, "policy put --yes "+file, `/* `+arn+` */ "`+fmt.Sprint(role["RoleId"])+`:*"`)
+	o.run(ExitDone, "policy check "+file, "freeze 1 has ended", "has no errors")
+	o.run(ExitDone, "policy put --yes "+file, `/* `+arn+` */ "`+fmt.Sprint(role["RoleId"])+`:*"`)
 
-	o.run(exitFailed, "policy explain AIDAANN deploy web-prod", "frozen until 2999-01-01T00:00:00+01:00: the sale")
-	o.run(exitFailed, "policy explain AIDAANN state-rm web-prod --json", `"allowed": false`, `"reason": "the sale"`)
+	o.run(ExitFailed, "policy explain AIDAANN deploy web-prod", "frozen until 2999-01-01T00:00:00+01:00: the sale")
+	o.run(ExitFailed, "policy explain AIDAANN state-rm web-prod --json", `"allowed": false`, `"reason": "the sale"`)
 	for _, request := range []string{"AIDAANN deploy web-dev", "AIDAANN rollback web-prod", "AIDAANN plan web-prod", arn + " deploy web-prod"} {
-		o.run(exitDone, "policy explain "+request, "allowed by rule 1")
+		o.run(ExitDone, "policy explain "+request, "allowed by rule 1")
 	}
 }
 
@@ -142,13 +142,13 @@ func TestPutFindsTheBucketAndTheProtocolInTheDescriptor(t *testing.T) {
 		exit     int
 		says     string
 	}{
-		{descriptor.Protocol - 1, exitFailed, "upgrade it with `slipway bootstrap`"},
-		{descriptor.Protocol, exitDone, "It applies to new requests."},
+		{descriptor.Protocol - 1, ExitFailed, "upgrade it with `slipway bootstrap`"},
+		{descriptor.Protocol, ExitDone, "It applies to new requests."},
 	} {
 		protocol.Store(c.protocol)
 		env, out, errs := environmentAt(t, server)
 
-		if code := execute(t.Context(), env, []string{"policy", "put", file, "--yes"}); code != c.exit {
+		if code := Run(t.Context(), env, []string{"policy", "put", file, "--yes"}); code != c.exit {
 			t.Fatalf("with protocol %d the exit code is %d:\n%s%s", c.protocol, code, out, errs)
 		}
 		if !strings.Contains(errs.String(), c.says) {

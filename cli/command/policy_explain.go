@@ -72,11 +72,11 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 		return err
 	}
 	defer stored.close(&err)
-	policy, err := policyToExplain(ctx, inv.streams, stored, f.File)
+	policy, err := policyToExplain(ctx, inv.Streams, stored, f.File)
 	if err != nil {
 		return err
 	}
-	inv.streams.Diagnostics(policyfile.PatternWarnings(policy, inv.clock.Now()))
+	inv.Streams.Diagnostics(policyfile.PatternWarnings(policy, inv.Clock.Now()))
 
 	if ask.Who, err = stored.directory.Who(ctx, args[0]); err != nil {
 		return err
@@ -85,14 +85,14 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 	ask.Stack = addrs.StackRef{
 		Name: stack.Name, Account: cmp.Or(stack.Account, inv.global.Account, ask.Own), Region: cmp.Or(stack.Region, inv.global.Region, stored.region),
 	}
-	doc := explanationOf(policy, ask, inv.clock.Now())
+	doc := explanationOf(policy, ask, inv.Clock.Now())
 	if inv.json {
-		err = views.WriteJSON(inv.streams.Out, doc)
+		err = views.WriteJSON(inv.Streams.Out, doc)
 	} else {
-		inv.streams.Explanation(doc)
+		inv.Streams.Explanation(doc)
 	}
 	if err == nil && !doc.Allowed {
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	return err
 }

@@ -7,11 +7,11 @@ import (
 
 func TestThePolicyCommandsReportARecreatedRole(t *testing.T) {
 	o := operator{t, t.TempDir()}
-	o.run(exitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
+	o.run(ExitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
 	arn := fmt.Sprint(o.resource("SlipwayExecutionRole", "Role").Attributes["Arn"])
 	former := o.file("policy.json", `{"version": 1, "rules": [{"principals": [/* `+arn+` */ "AROAFORMER:*"], "stacks": ["web-*"]}]}`)
-	o.run(exitDone, "policy put --yes "+former)
+	o.run(ExitDone, "policy put --yes "+former)
 
-	o.run(exitDone, "policy check", "was recreated")
-	o.run(exitFailed, "policy explain "+arn+" deploy web-shop", "was recreated")
+	o.run(ExitDone, "policy check", "was recreated")
+	o.run(ExitFailed, "policy explain "+arn+" deploy web-shop", "was recreated")
 }

@@ -22,11 +22,11 @@ func TestAFreezeOfAPathIsRefusedButAStoredOneStillLoads(t *testing.T) {
 	file := o.file("policy.json", body)
 	const meant = `Did you mean "Prod-*"?`
 
-	o.run(exitFailed, "policy check "+file, "so it freezes nothing", meant)
-	o.run(exitFailed, "policy put --yes "+file, meant, "nothing was stored")
-	o.run(exitDone, "policy explain AROADEV:ann deploy Prod-Api --file "+file, meant, "allowed by rule 1")
+	o.run(ExitFailed, "policy check "+file, "so it freezes nothing", meant)
+	o.run(ExitFailed, "policy put --yes "+file, meant, "nothing was stored")
+	o.run(ExitDone, "policy explain AROADEV:ann deploy Prod-Api --file "+file, meant, "allowed by rule 1")
 
-	plane, err := openPlane(t.Context(), globalFlags{Local: true, LocalDir: o.dir})
+	plane, err := OpenPlane(t.Context(), GlobalFlags{Local: true, LocalDir: o.dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,22 +37,22 @@ func TestAFreezeOfAPathIsRefusedButAStoredOneStillLoads(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	o.run(exitFailed, "policy check", meant)
-	o.run(exitDone, "policy explain AROADEV:ann deploy Prod-Api", meant, "allowed by rule 1")
+	o.run(ExitFailed, "policy check", meant)
+	o.run(ExitDone, "policy explain AROADEV:ann deploy Prod-Api", meant, "allowed by rule 1")
 }
 
 func TestPutComparesAFreezeWithTheDeployedStacksAndTheRules(t *testing.T) {
 	o := operator{t, t.TempDir()}
-	o.run(exitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
+	o.run(ExitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
 	arn, _ := o.resource("SlipwayExecutionRole", "Role").Attributes["Arn"].(string)
 
 	mistaken := o.file("policy.json", policyWithFreeze(`"stacks": ["slipway*"], "except": ["`+arn+`"]`))
-	o.run(exitDone, "policy put --yes "+mistaken, `"slipway*" in "stacks" matches no deployed stack`, `Did you mean "Slipway*"?`,
+	o.run(ExitDone, "policy put --yes "+mistaken, `"slipway*" in "stacks" matches no deployed stack`, `Did you mean "Slipway*"?`,
 		"has an exception for "+arn+", but no rule", "Only a control plane enforces it")
-	o.run(exitDone, "policy show", `"until": "2999-01-01 09:00+0100"`)
+	o.run(ExitDone, "policy show", `"until": "2999-01-01 09:00+0100"`)
 
 	corrected := o.file("policy.json", policyWithFreeze(`"stacks": ["Slipway*"]`))
-	if printed := o.run(exitDone, "policy put --yes --json "+corrected); strings.Contains(printed, `"warnings"`) {
+	if printed := o.run(ExitDone, "policy put --yes --json "+corrected); strings.Contains(printed, `"warnings"`) {
 		t.Errorf("the corrected policy has warnings:\n%s", printed)
 	}
 }
@@ -60,8 +60,8 @@ func TestPutComparesAFreezeWithTheDeployedStacksAndTheRules(t *testing.T) {
 func TestExplainTakesANameOrAnAddressButNoPath(t *testing.T) {
 	o := operator{t, t.TempDir()}
 
-	o.run(exitFailed, "policy explain AIDAANN deploy Prod/Api", "needs a stack's name", "Its name is Prod-Api")
-	o.run(exitFailed, "policy explain AIDAANN deploy 444455556666/eu-west-2/Prod-Api~Inner", "deploy of stack Prod-Api (444455556666, eu-west-2)")
+	o.run(ExitFailed, "policy explain AIDAANN deploy Prod/Api", "needs a stack's name", "Its name is Prod-Api")
+	o.run(ExitFailed, "policy explain AIDAANN deploy 444455556666/eu-west-2/Prod-Api~Inner", "deploy of stack Prod-Api (444455556666, eu-west-2)")
 }
 
 func TestPutListsTheStacksOfOtherAccountsOrWarnsThatItCannot(t *testing.T) {
@@ -96,7 +96,7 @@ func TestPutListsTheStacksOfOtherAccountsOrWarnsThatItCannot(t *testing.T) {
 			env, _, errs := environmentAt(t, server)
 			file := operator{T: t}.file("policy.json", policyWithFreeze(`"stacks": ["Prod"]`))
 
-			if code := execute(t.Context(), env, []string{"policy", "put", file, "--yes", "--state-bucket", "state"}); code != exitDone {
+			if code := Run(t.Context(), env, []string{"policy", "put", file, "--yes", "--state-bucket", "state"}); code != ExitDone {
 				t.Fatalf("exit code %d:\n%s", code, errs)
 			}
 			for _, want := range []string{test.want, "Only a control plane enforces it"} {

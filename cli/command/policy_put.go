@@ -68,7 +68,7 @@ func runPolicyPut(ctx context.Context, inv *invocation, f *policyPutFlags, args 
 func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file []byte, f policyPutFlags) error {
 	// Check the file once before its ARNs are resolved, so that the positions in errors match the user's file.
 	stored.target.Strict = true
-	stored.target.Now = inv.clock.Now()
+	stored.target.Now = inv.Clock.Now()
 	asWritten := stored.target
 	asWritten.Unstored = true
 	if _, found := policyfile.Check(file, asWritten); found.HasErrors() {
@@ -88,18 +88,18 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	found = append(found, policyfile.Undeployed(policy, stored.target.Now, func() ([]addrs.StackRef, error) { return stored.deployed(ctx) })...)
 
 	doc := views.PolicyDocument{Location: stored.location, Changes: policyfile.Diff(stored.body, body), Warnings: found}
-	to := inv.streams.Out
+	to := inv.Streams.Out
 	if inv.json {
-		to = inv.streams.Err
+		to = inv.Streams.Err
 	}
-	inv.streams.PolicyChanges(to, doc.Changes)
-	inv.streams.Diagnostics(doc.Warnings)
+	inv.Streams.PolicyChanges(to, doc.Changes)
+	inv.Streams.Diagnostics(doc.Warnings)
 	switch {
 	case len(doc.Changes) == 0:
-		inv.streams.Notice("There is nothing to change.")
+		inv.Streams.Notice("There is nothing to change.")
 	case !f.DryRun:
 		if !f.Yes {
-			if err := confirm(ctx, inv.streams, "Replace "+stored.location+"?"); err != nil {
+			if err := confirm(ctx, inv.Streams, "Replace "+stored.location+"?"); err != nil {
 				return err
 			}
 		}
@@ -111,13 +111,13 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 		if !stored.enforced {
 			effect = "Only a control plane enforces it, so deploys without one ignore its rules and freezes."
 		}
-		inv.streams.Notice("Stored %s. %s", stored.location, effect)
+		inv.Streams.Notice("Stored %s. %s", stored.location, effect)
 		unrecorded := auditPolicy(ctx, inv, stored, body)
-		inv.streams.Diagnostics(unrecorded)
+		inv.Streams.Diagnostics(unrecorded)
 		doc.Warnings = append(doc.Warnings, unrecorded...)
 	}
 	if inv.json {
-		return writePolicy(inv.streams, doc, body)
+		return writePolicy(inv.Streams, doc, body)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 // auditPolicy writes an audit record that says who has stored an admission policy. The record has the policy's SHA-256 digest and version ID
 // but not its text, because every user of the control plane can read the audit trail.
 func auditPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, body []byte) diag.Diagnostics {
-	now := inv.clock.Now()
+	now := inv.Clock.Now()
 	id := run.NewRunID(now)
 	ctx = context.WithoutCancel(ctx)
 	version, warnings := stored.versionOf(ctx, body)
@@ -133,7 +133,7 @@ func auditPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, bod
 		RunID: id, Root: id, Kind: runlog.KindDeployment, Command: audit.PolicyPut, Result: runlog.ResultSucceeded,
 		CreatedAt: now, StartedAt: now, FinishedAt: now,
 		Audit: &runlog.Audit{
-			Principal: stored.principal, Name: caller(inv.getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body)), PolicyVersion: version,
+			Principal: stored.principal, Name: caller(inv.Getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body)), PolicyVersion: version,
 		},
 	})
 	if err == nil {

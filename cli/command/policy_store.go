@@ -117,7 +117,7 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 	bucket := statebucket.Found{Name: d.StateBucket, Region: cmp.Or(d.StateBucketRegion, d.Region)}
 	switch {
 	case inv.global.Direct || inv.global.StateBucket != "" || errors.Is(unread, descriptor.ErrNoPlane):
-		choice, err := stateBucketChoice(*inv.global)
+		choice, err := StateBucketChoice(*inv.global)
 		if err == nil {
 			bucket, err = statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
 		}
@@ -125,7 +125,7 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 			return nil, executionrole.ExplainMissingBucket(ctx, cfg, inv.global.Plane, err)
 		}
 		if !inv.global.Direct && inv.global.StateBucket == "" {
-			inv.streams.Notice("There is no control plane %s in %s, so the policy in bucket %s is used.", inv.global.Plane, cfg.Region, bucket.Name)
+			inv.Streams.Notice("There is no control plane %s in %s, so the policy in bucket %s is used.", inv.global.Plane, cfg.Region, bucket.Name)
 		}
 	case unread != nil:
 		return nil, diag.Diagnostics{{
@@ -134,7 +134,7 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 		}}
 	}
 	p := &storedPolicy{
-		objects:  &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: inv.clock},
+		objects:  &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: inv.Clock},
 		location: "s3://" + bucket.Name + "/" + layout.PolicyKey, target: policyfile.Target{Account: account}, region: region,
 		directory: policyfile.IAM(cfg, account), principal: aws.ToString(who.UserId),
 	}

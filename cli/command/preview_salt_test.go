@@ -73,11 +73,11 @@ echo '{"version": "48.0.0", "artifacts": {"Api": {"type": "aws:cloudformation:st
 // executeOn runs a command on a plane without any environment variables or real pauses. It returns the exit code and both outputs.
 func executeOn(t *testing.T, p plane.Plane, args ...string) (int, string) {
 	var output strings.Builder
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &output}, Err: views.Stream{Writer: &output}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: skippingClock{clocktest.NewFake(time.Now())},
-		open: func(context.Context, globalFlags) (plane.Plane, error) { return p, nil },
+	env := &Environment{
+		Streams: &views.Streams{Out: views.Stream{Writer: &output}, Err: views.Stream{Writer: &output}, In: strings.NewReader("")},
+		Getenv:  func(string) string { return "" }, Clock: skippingClock{clocktest.NewFake(time.Now())},
+		Open: func(context.Context, GlobalFlags) (plane.Plane, error) { return p, nil },
 	}
-	code := execute(t.Context(), env, args)
+	code := Run(t.Context(), env, args)
 	return code, output.String()
 }

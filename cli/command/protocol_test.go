@@ -42,7 +42,7 @@ func TestAControlPlaneOfALowerProtocolIsRefused(t *testing.T) {
 		in.setProtocol(descriptor.Protocol - 1)
 
 		for _, line := range []string{deployIncident, "state list", "runs list", "rollout list"} {
-			in.run(exitFailed, line).has("too old for this command line", "`slipway bootstrap`", "the tool that has installed it")
+			in.run(ExitFailed, line).Has("too old for this command line", "`slipway bootstrap`", "the tool that has installed it")
 		}
 	})
 }
@@ -52,9 +52,9 @@ func TestARunCanBeCancelledUnderALowerProtocol(t *testing.T) {
 		deploy := in.hang(deployIncident)
 		in.setProtocol(0)
 
-		in.run(exitDone, "cancel Shop").has("is being cancelled")
+		in.run(ExitDone, "cancel Shop").Has("is being cancelled")
 
-		deploy.ends(exitFailed).has("cancelled")
+		deploy.ends(ExitFailed).Has("cancelled")
 	})
 }
 
@@ -65,9 +65,9 @@ func TestARolloutCanBeCancelledUnderALowerProtocol(t *testing.T) {
 		rollout := in.hang("rollout run flow.yaml --environments environments.yaml --app app")
 		in.setProtocol(0)
 
-		in.run(exitDone, "cancel "+regexp.MustCompile(`\b\d{18}\b`).FindString(rollout.output().text))
+		in.run(ExitDone, "cancel "+regexp.MustCompile(`\b\d{18}\b`).FindString(rollout.output().Text))
 
-		rollout.ends(exitFailed).has("cancelled")
+		rollout.ends(ExitFailed).Has("cancelled")
 	})
 }
 
@@ -87,8 +87,8 @@ func TestOnlyTheUpgradeOfRelease020WaitsForOpenRuns(t *testing.T) {
 		in.check(check(0, bootstrapFlags{Destroy: true}))
 		in.check(check(1, bootstrapFlags{}))
 
-		in.run(exitDone, "cancel Shop")
-		deploy.ends(exitFailed)
+		in.run(ExitDone, "cancel Shop")
+		deploy.ends(ExitFailed)
 		in.check(check(0, bootstrapFlags{}))
 	})
 }

@@ -61,7 +61,7 @@ func runPublishAssets(ctx context.Context, inv *invocation, f *publishFlags, arg
 	f.given.AssetsOnly = true
 	f.given.MoveAssets = inv.global.moveAssets
 	runID, err := b.plane.Submit(ctx, d.asm, d.stacks, run.Submission{
-		Command: runlog.CommandDeploy, Options: f.given.Options, Caller: caller(inv.getenv), SourceURL: pipeline.SourceURL(inv.getenv),
+		Command: runlog.CommandDeploy, Options: f.given.Options, Caller: caller(inv.Getenv), SourceURL: pipeline.SourceURL(inv.Getenv),
 	})
 	if err != nil {
 		return err
@@ -71,9 +71,9 @@ func runPublishAssets(ctx context.Context, inv *invocation, f *publishFlags, arg
 	if err != nil {
 		return err
 	}
-	inv.streams.Failures(pr.view.Failures())
+	inv.Streams.Failures(pr.view.Failures())
 	if len(pr.view.Failures()) == 0 {
-		inv.streams.Diagnostics(unreportedFailures(root, nil, nil))
+		inv.Streams.Diagnostics(unreportedFailures(root, nil, nil))
 	}
 	events, err := b.plane.Log().Events(ctx, runID, "")
 	if err != nil {
@@ -81,12 +81,12 @@ func runPublishAssets(ctx context.Context, inv *invocation, f *publishFlags, arg
 	}
 	doc := views.NewPublished(root, events)
 	if f.JSON {
-		err = views.WriteJSON(inv.streams.Out, doc)
+		err = views.WriteJSON(inv.Streams.Out, doc)
 	} else {
-		inv.streams.Published(doc)
+		inv.Streams.Published(doc)
 	}
 	if interrupted {
-		return exitError{exitInterrupted}
+		return exitError{ExitInterrupted}
 	}
 	if err != nil {
 		return err

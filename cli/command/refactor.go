@@ -97,23 +97,23 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		in.Context = stackgroup.ContextDigest(values)
 	}
 	moved := false
-	complete := b.streams.CompleteCommands
-	b.streams.CompleteCommands = func(message string) string {
+	complete := b.Streams.CompleteCommands
+	b.Streams.CompleteCommands = func(message string) string {
 		const command = "`slipway refactor"
 		if f.Write {
 			message = strings.ReplaceAll(message, command+" --write", command)
 		}
 		return complete(strings.ReplaceAll(message, command, command+f.repeated(args, moved)))
 	}
-	w := b.streams.Out
+	w := b.Streams.Out
 	if f.task.JSON {
-		w = b.streams.Err
+		w = b.Streams.Err
 	}
 	var report tasks.EditReport
 	if f.Write {
 		report, err = writeMoves(ctx, b, d, in, f.task, len(args) == 0, w)
 		if !onlyCreates(report) { // The list would have every stateful resource of a Stage that was never deployed.
-			printRemaining(w, d.named(report), b.streams.CompleteCommands)
+			printRemaining(w, d.named(report), b.Streams.CompleteCommands)
 		}
 		return err
 	}
@@ -126,7 +126,7 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		return d.printEdits(w, r)
 	})
 	moved = err == nil && !f.task.DryRun
-	printRemaining(w, d.named(report), b.streams.CompleteCommands)
+	printRemaining(w, d.named(report), b.Streams.CompleteCommands)
 	return err
 }
 

@@ -45,7 +45,7 @@ func retryInUsableAccounts(
 	}
 
 	if len(leftOut) > 0 {
-		b.streams.Notice("Leaving out the stacks of the accounts without credentials: %s.", strings.Join(leftOut, ", "))
+		b.Streams.Notice("Leaving out the stacks of the accounts without credentials: %s.", strings.Join(leftOut, ", "))
 	}
 	return out, nil
 }

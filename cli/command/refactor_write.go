@@ -46,7 +46,7 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 		return tasks.EditReport{}, err
 	}
 	if out.Report == nil || out.interrupted || out.Header.Result == runlog.ResultFailed {
-		return tasks.EditReport{}, out.end(b.streams, f.JSON)
+		return tasks.EditReport{}, out.end(b.Streams, f.JSON)
 	}
 	account, region, err := b.plane.Identity(ctx)
 	if err != nil {
@@ -86,14 +86,14 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	case len(added) == 0:
 		_, _ = fmt.Fprintln(w, "There is nothing to add to "+moves.FileName+".")
 	case f.DryRun:
-		b.streams.Notice("Nothing was changed.")
+		b.Streams.Notice("Nothing was changed.")
 	default:
 		if err := os.WriteFile(moves.FileName, body, 0o666); err != nil {
 			return *out.Report, fmt.Errorf("writing the moves: %w", err)
 		}
-		b.streams.Notice("Commit %s. The next deploy applies these moves in %s.", moves.FileName, describeServed(served, anyName))
+		b.Streams.Notice("Commit %s. The next deploy applies these moves in %s.", moves.FileName, describeServed(served, anyName))
 	}
-	return *out.Report, out.end(b.streams, f.JSON)
+	return *out.Report, out.end(b.Streams, f.JSON)
 }
 
 // maxServed limits the stacks that a message names.

@@ -90,16 +90,16 @@ func runRehearse(ctx context.Context, inv *invocation, f *rehearseFlags, args []
 		return err
 	}
 	if f.FailAt == "" && r.Seconds > 0 {
-		saveRehearsal(inv.streams, p.views, r)
+		saveRehearsal(inv.Streams, p.views, r)
 	}
 	if inv.json {
-		err = views.WriteJSON(inv.streams.Out, r)
+		err = views.WriteJSON(inv.Streams.Out, r)
 	} else {
-		inv.streams.Rehearsal(r)
+		inv.Streams.Rehearsal(r)
 	}
-	inv.streams.Diagnostics(r.Obstacles)
+	inv.Streams.Diagnostics(r.Obstacles)
 	if err == nil && r.Obstacles.HasErrors() {
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	return err
 }
@@ -116,8 +116,8 @@ func printPolicy(ctx context.Context, b *backend, plans []plan.StackView) (err e
 	if problems.HasErrors() {
 		return problems
 	}
-	b.streams.Diagnostics(problems)
-	return views.WriteJSON(b.streams.Out, policy)
+	b.Streams.Diagnostics(problems)
+	return views.WriteJSON(b.Streams.Out, policy)
 }
 
 // resolveFailAt looks up the resource that --fail-at names, for example by its construct path. It returns the resource's name in the form
@@ -190,6 +190,6 @@ func compareRehearsal(ctx context.Context, b *backend, runID, key string) {
 		all = append(all, events...)
 	}
 	if c, ok := r.Compare(all); ok {
-		b.streams.Rehearsed(c)
+		b.Streams.Rehearsed(c)
 	}
 }

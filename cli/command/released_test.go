@@ -139,7 +139,7 @@ func commandLines(t *testing.T) []string {
 }
 
 func commandTree(getenv func(string) string) *invocation {
-	return newInvocation(&environment{streams: &views.Streams{}, getenv: getenv})
+	return newInvocation(&Environment{Streams: &views.Streams{}, Getenv: getenv})
 }
 
 // environmentLines lists the environment variables that the program reads, by recording its lookups.
@@ -150,7 +150,7 @@ func environmentLines(t *testing.T) []string {
 		return ""
 	}
 	newRoot(commandTree(read))
-	if err := (&globalFlags{}).check(read); err != nil {
+	if err := (&GlobalFlags{}).check(read); err != nil {
 		t.Fatal(err)
 	}
 	views.NewStreams(os.Stdin, os.Stdout, os.Stderr, read)
@@ -168,7 +168,7 @@ func environmentLines(t *testing.T) []string {
 
 func exitLines() []string {
 	var lines []string
-	for meaning, code := range map[string]int{"done": exitDone, "failed": exitFailed, "partial": exitPartial, "interrupted": exitInterrupted} {
+	for meaning, code := range map[string]int{"done": ExitDone, "failed": ExitFailed, "partial": ExitPartial, "interrupted": ExitInterrupted} {
 		lines = append(lines, fmt.Sprintf("exit %d %s", code, meaning))
 	}
 	return lines

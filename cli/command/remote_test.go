@@ -14,13 +14,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -30,17 +30,9 @@ type reportingFake struct {
 	outputs map[string]map[string]any
 }
 
-type unreachableStore struct{ objectstore.Store }
-
-func (unreachableStore) Get(context.Context, string) (objectstore.Object, error) {
-	return objectstore.Object{}, errors.New("out of reach")
+func (f reportingFake) States() *state.Store {
+	return &state.Store{Objects: clitest.UnreachableStore{}}
 }
-
-func (unreachableStore) List(context.Context, string) ([]objectstore.Info, error) {
-	return nil, errors.New("out of reach")
-}
-
-func (f reportingFake) States() *state.Store { return &state.Store{Objects: unreachableStore{}} }
 
 func (f reportingFake) Capabilities() plane.Capabilities { return plane.Capabilities{Reports: f} }
 
@@ -91,14 +83,14 @@ func (f *uploadingFake) Submit(ctx context.Context, asm *assembly.Assembly, stac
 
 func TestAnUploadIsShownWhereverItIsMade(t *testing.T) {
 	var out, errs bytes.Buffer
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: clock.Real{},
-		open: func(context.Context, globalFlags) (plane.Plane, error) {
+	env := &Environment{
+		Streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
+		Getenv:  func(string) string { return "" }, Clock: clock.Real{},
+		Open: func(context.Context, GlobalFlags) (plane.Plane, error) {
 			return &uploadingFake{fakePlane: &fakePlane{}}, nil
 		},
 	}
-	if code := execute(t.Context(), env, []string{"deploy", "--app", planeAssembly(t), "--parameters", "StateBucketName=b", "--dry-run", "--json"}); code != exitDone {
+	if code := Run(t.Context(), env, []string{"deploy", "--app", planeAssembly(t), "--parameters", "StateBucketName=b", "--dry-run", "--json"}); code != ExitDone {
 		t.Fatalf("exit code %d:\n%s%s", code, out.String(), errs.String())
 	}
 	if want := "Uploading 40 MB…\nUploading: 40 MB of 40 MB\n"; errs.String() != want {

@@ -63,7 +63,7 @@ func readPipelineSettings(getenv func(string) string) pipelineSettings {
 func addReportFlags(root *cobra.Command, inv *invocation) {
 	r := &inv.reports
 	reporting := map[*cobra.Command]bool{}
-	r.pipelineSettings = readPipelineSettings(inv.getenv)
+	r.pipelineSettings = readPipelineSettings(inv.Getenv)
 	give := func(commands []string, flags func(*pflag.FlagSet)) {
 		for _, name := range commands {
 			cmd, _, _ := root.Find(strings.Fields(name))
@@ -85,10 +85,10 @@ func addReportFlags(root *cobra.Command, inv *invocation) {
 	rest := root.PersistentPreRunE
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		if r.github {
-			r.guardLog(cmd, inv.streams)
+			r.guardLog(cmd, inv.Streams)
 		}
 		if reporting[cmd] {
-			if err := r.prepare(cmd, inv.streams); err != nil {
+			if err := r.prepare(cmd, inv.Streams); err != nil {
 				return err
 			}
 		}
@@ -179,7 +179,7 @@ func (r *reports) write(ctx context.Context, streams *views.Streams, code int) i
 	for path, file := range r.files {
 		if err := errors.Join(r.writeFile(path, file), file.Close()); err != nil {
 			tell(diag.Error, "the report "+path+" could not be written", "", err)
-			code = cmp.Or(code, exitFailed)
+			code = cmp.Or(code, ExitFailed)
 		}
 	}
 	if r.collector != nil && r.Run.RunID != "" {

@@ -62,14 +62,14 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 	defer b.close(&err)
 	finder := b.plane
 	if f.change.DryRun {
-		finder = readOnlyPlane{b.plane, inv.streams}
+		finder = readOnlyPlane{b.plane, inv.Streams}
 	}
 	stacks, selected, err := stacksToRollBack(ctx, b, finder, args, f.given.RevertFailed)
 	if err != nil {
 		return err
 	}
 	if len(stacks) == 0 {
-		return nothingToRollBack(inv.streams, args, selected, f.change.JSON)
+		return nothingToRollBack(inv.Streams, args, selected, f.change.JSON)
 	}
 	deployed := b.addresses.ReadResources(ctx, stacks, f.given.Orphans)
 	for i, address := range f.given.Orphans {
@@ -80,7 +80,7 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 			return err
 		}
 	}
-	if err := f.change.check(inv.streams, f.given); err != nil {
+	if err := f.change.check(inv.Streams, f.given); err != nil {
 		return err
 	}
 	c := &change{backend: b, command: runlog.CommandRollback, desired: desired{stacks: stacks}, options: f.given, flags: f.change}

@@ -45,7 +45,7 @@ type rolloutClient struct {
 }
 
 func (b *backend) rollouts() rolloutClient {
-	return rolloutClient{plane: b.plane, streams: b.streams, clock: b.clock, reports: &b.reports, json: b.json}
+	return rolloutClient{plane: b.plane, streams: b.Streams, clock: b.Clock, reports: &b.reports, json: b.json}
 }
 
 // load reads the rollout that word, a command-line argument, identifies.

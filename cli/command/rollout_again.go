@@ -139,7 +139,7 @@ func (rc rolloutClient) versionOf(ctx context.Context, word string) (id string, 
 
 // beginWithoutApp starts a rollout of a version that is already stored, without running the app.
 func beginWithoutApp(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.Order) error {
-	token, err := f.check(b.getenv)
+	token, err := f.check(b.Getenv)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 
 // decideRollout approves or rejects the request that a rollout waits at.
 func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d spec.Decision, yes bool) error {
-	asks := b.streams.InTerminal && !yes && !b.json && d.Reply == ""
+	asks := b.Streams.InTerminal && !yes && !b.json && d.Reply == ""
 	switch {
 	case d.Reply != "":
 	case r.Approval == nil:
@@ -31,7 +31,7 @@ func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d 
 		}
 		d.AllowStale = d.AllowStale || asks && len(r.Reverted) > 0
 	}
-	d.Name = caller(b.getenv)
+	d.Name = caller(b.Getenv)
 	d.ID = d.Name
 	if err := b.plane.Capabilities().Rollouts.Decide(ctx, r.ID, d); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (rc rolloutClient) reviewPlans(ctx context.Context, r *views.RolloutDocumen
 }
 
 func cancelRollout(ctx context.Context, b *backend, r *views.RolloutDocument) error {
-	if err := b.plane.Capabilities().Rollouts.Cancel(ctx, r.ID, caller(b.getenv)); err != nil {
+	if err := b.plane.Capabilities().Rollouts.Cancel(ctx, r.ID, caller(b.Getenv)); err != nil {
 		return err
 	}
 	return b.rollouts().leaveRollout(ctx, r, "is being cancelled", "")

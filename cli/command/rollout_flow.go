@@ -152,7 +152,7 @@ func addApp(ctx context.Context, b *backend, f *flowFlags, o *spec.Order) (asm *
 			return nil, s, err
 		}
 	}
-	return asm, s, printAnnotations(b.streams, stacks, f.app)
+	return asm, s, printAnnotations(b.Streams, stacks, f.app)
 }
 
 // rolloutSettings converts the cdk.json settings that apply to the deploy command into options for a rollout step.

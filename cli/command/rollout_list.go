@@ -63,7 +63,7 @@ func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (
 		return fmt.Errorf("listing the rollouts: %w", err)
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, list)
+		return views.WriteJSON(inv.Streams.Out, list)
 	}
 	b.rollouts().printBoard(ctx, list)
 	return nil

@@ -80,7 +80,7 @@ pauses until "slipway runs watch" or a decision resumes it, as it does after a c
 }
 
 func runRolloutRun(ctx context.Context, inv *invocation, f *rolloutRunFlags, args []string) (err error) {
-	token, err := f.check(inv.getenv)
+	token, err := f.check(inv.Getenv)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func runRolloutRun(ctx context.Context, inv *invocation, f *rolloutRunFlags, arg
 		return err
 	}
 	o.Organization, o.PolicyTimeout = f.Organization, int(math.Ceil(f.PolicyTimeout.Seconds()))
-	if o.StateFormat, err = state.ParseFormat(inv.getenv(state.FormatVariable)); err != nil {
+	if o.StateFormat, err = state.ParseFormat(inv.Getenv(state.FormatVariable)); err != nil {
 		return err
 	}
 	b, err := inv.connect(ctx)
@@ -139,10 +139,10 @@ func startRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.O
 // beginRollout starts a rollout and, depending on the flags, follows its progress. asm is nil if no cloud assembly is submitted with the
 // rollout.
 func beginRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error {
-	o.Callback, o.Number, o.Caller, o.ApprovalTimeout = f.Callback, f.Number, caller(b.getenv), int(math.Ceil(f.ApprovalTimeout.Seconds()))
-	o.CreatedAt = cmp.Or(b.plane.Capabilities().Clock, b.clock).Now().UTC()
+	o.Callback, o.Number, o.Caller, o.ApprovalTimeout = f.Callback, f.Number, caller(b.Getenv), int(math.Ceil(f.ApprovalTimeout.Seconds()))
+	o.CreatedAt = cmp.Or(b.plane.Capabilities().Clock, b.Clock).Now().UTC()
 	o.ID = spec.NewID(o.CreatedAt)
-	o.Origin.SourceURL = pipeline.SourceURL(b.getenv)
+	o.Origin.SourceURL = pipeline.SourceURL(b.Getenv)
 	if err := b.plane.Capabilities().Rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err
 	}

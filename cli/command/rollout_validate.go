@@ -49,10 +49,10 @@ func runRolloutValidate(ctx context.Context, inv *invocation, f *rolloutValidate
 	if err != nil {
 		return err
 	}
-	if err := inv.streams.Flow(args[0], problems, inv.json); err != nil || len(problems) == 0 {
+	if err := inv.Streams.Flow(args[0], problems, inv.json); err != nil || len(problems) == 0 {
 		return err
 	}
-	return exitError{exitFailed}
+	return exitError{ExitFailed}
 }
 
 // validateRollout adds the app to a rollout, and returns the rollout's problems.
@@ -73,9 +73,9 @@ func validateRollout(ctx context.Context, inv *invocation, f *rolloutValidateFla
 		return nil, err
 	}
 	for _, note := range o.Notes() {
-		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "flow_warning", Summary: note}})
+		inv.Streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "flow_warning", Summary: note}})
 	}
-	return flowProblems(ctx, inv.streams, o, appProblems(ctx, b.plane, o, asm, secrets), f.All)
+	return flowProblems(ctx, inv.Streams, o, appProblems(ctx, b.plane, o, asm, secrets), f.All)
 }
 
 // flowProblems validates a rollout. It returns every problem if the all argument is true, and otherwise only the first. Problems with the
@@ -147,8 +147,8 @@ func runRolloutAssemble(ctx context.Context, inv *invocation, f *rolloutAssemble
 		return driverDiagnostic(err)
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, views.ProgramDocument{Program: program})
+		return views.WriteJSON(inv.Streams.Out, views.ProgramDocument{Program: program})
 	}
-	_, err = fmt.Fprintln(inv.streams.Out.Writer, program)
+	_, err = fmt.Fprintln(inv.Streams.Out.Writer, program)
 	return err
 }

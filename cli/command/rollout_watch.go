@@ -58,7 +58,7 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 	case err != nil || !r.Over() && r.Failure == nil:
 		return err
 	case !r.Over(): // the rollout has failed, and is waiting for approval to revert its changes
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	return exitOf(runlog.Result(r.Status))
 }

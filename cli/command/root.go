@@ -40,10 +40,10 @@ put it into cdk.json:
 	}
 	subcommandsOnly(root)
 	root.RunE = func(cmd *cobra.Command, _ []string) error {
-		inv.streams.Help(overview(cmd))
+		inv.Streams.Help(overview(cmd))
 		return nil
 	}
-	inv.global.register(root.PersistentFlags(), inv.getenv)
+	inv.global.register(root.PersistentFlags(), inv.Getenv)
 	group := func(title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
 		for _, c := range commands {
@@ -69,14 +69,14 @@ put it into cdk.json:
 	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if asksForShortHelp(cmd, args) {
-			inv.streams.Help(shortHelp(cmd))
+			inv.Streams.Help(shortHelp(cmd))
 			return
 		}
-		inv.streams.Help(helpText(cmd))
+		inv.Streams.Help(helpText(cmd))
 	})
-	root.SetUsageFunc(func(cmd *cobra.Command) error { inv.streams.Help(helpText(cmd)); return nil })
-	root.SetOut(inv.streams.Out.Writer)
-	root.SetErr(inv.streams.Err)
+	root.SetUsageFunc(func(cmd *cobra.Command) error { inv.Streams.Help(helpText(cmd)); return nil })
+	root.SetOut(inv.Streams.Out.Writer)
+	root.SetErr(inv.Streams.Err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
 			return cmd.Args(cmd, args) // Report the unknown command instead of its unknown flags.

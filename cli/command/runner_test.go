@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
@@ -28,7 +29,7 @@ func TestDirectDeploysWithoutAWritableHomeOrWorkingDirectory(t *testing.T) {
 		in.Setenv("HOME", testfiles.Dir(in, map[string]string{".cache": "", "Library": ""}))
 		testfiles.Write(in, ".", ".slipway", "")
 
-		in.run(exitDone, deployIncident).has("1 created")
+		in.run(ExitDone, deployIncident).Has("1 created")
 	})
 }
 
@@ -38,30 +39,30 @@ func TestTheJSONOfADeployNamesTheAssetThatHasFailed(t *testing.T) {
 		testfiles.Write(in, "app", "assets.json", `{"version": "48.0.0", "files": {"abc": {"source": {"path": "asset.abc", "packaging": "zip"},
 			"destinations": {"d": {"bucketName": "`+fakeplane.UploadsBucket+`", "objectKey": "abc.zip"}}}}}`)
 
-		out := in.run(exitFailed, deployIncident+" --json").text
+		out := in.run(ExitFailed, deployIncident+" --json").Text
 
 		var doc views.ResultDocument
 		in.check(json.NewDecoder(strings.NewReader(out[strings.Index(out, "{\n"):])).Decode(&doc))
 		if doc.Error == nil {
 			in.Fatal("the document has no error")
 		}
-		printed{in.T, doc.Error.Detail}.has("asset.abc")
+		clitest.Output(in.T, doc.Error.Detail).Has("asset.abc")
 	})
 }
 
 func TestAFailedBuildKeepsItsAdvice(t *testing.T) {
 	t.Setenv("CDK_DOCKER", "no-such-builder")
-	p := newProject(t)
-	p.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "line", Template: "line.template.json", Assets: "assets.json"}))
-	p.write("image/Dockerfile", "FROM scratch\n")
-	p.write("assets.json", `{"version": "48.0.0", "dockerImages": {"abc": {"source": {"directory": "image"},
+	p := clitest.NewProject(t)
+	p.Write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "line", Template: "line.template.json", Assets: "assets.json"}))
+	p.Write("image/Dockerfile", "FROM scratch\n")
+	p.Write("assets.json", `{"version": "48.0.0", "dockerImages": {"abc": {"source": {"directory": "image"},
 		"destinations": {"d": {"repositoryName": "images", "imageTag": "abc"}}}}}`)
 
-	_, errs := p.piped(exitFailed, "deploy --yes --build --app app")
-	errs.has("Start Docker")
+	_, errs := p.Piped(ExitFailed, "deploy --yes --build --app app")
+	errs.Has("Start Docker")
 
-	out, _ := p.piped(exitDone, "diagnose")
-	out.has("its build has failed", "Start Docker").lacks("AWS Support")
+	out, _ := p.Piped(ExitDone, "diagnose")
+	out.Has("its build has failed", "Start Docker").Lacks("AWS Support")
 }
 
 // rejectingEndpoint starts an HTTPS endpoint that knows no credentials. It returns the environment that leads there, and a file with its CA.
@@ -84,11 +85,11 @@ func rejectingEndpoint(t *testing.T) (env []string, ca string) {
 func TestAnUnknownCAIsNotBlamedOnTheCredentials(t *testing.T) {
 	t.Parallel()
 	env, _ := rejectingEndpoint(t)
-	p := newProject(t)
+	p := clitest.NewProject(t)
 
 	for _, line := range []string{"deploy --app app --direct", "state list --direct", "runs list", "doctor --direct"} {
-		out := asProcess(t, p.dir, env, strings.Fields(line+" --region eu-west-1")...)
-		printed{t, out}.has("AWS_CA_BUNDLE").lacks("get-caller-identity")
+		out := asProcess(t, p.Dir, env, strings.Fields(line+" --region eu-west-1")...)
+		clitest.Output(t, out).Has("AWS_CA_BUNDLE").Lacks("get-caller-identity")
 	}
 }
 
@@ -98,8 +99,8 @@ func TestInvalidCredentialsInAnOptInRegionSuggestEnablingIt(t *testing.T) {
 	env = append(env, "AWS_CA_BUNDLE="+ca)
 
 	for _, line := range []string{"state list --direct", "doctor --direct"} {
-		printed{t, asProcess(t, t.TempDir(), env, strings.Fields(line+" --region af-south-1")...)}.has("get-region-opt-status")
-		printed{t, asProcess(t, t.TempDir(), env, strings.Fields(line+" --region eu-west-1")...)}.has("get-caller-identity")
+		clitest.Output(t, asProcess(t, t.TempDir(), env, strings.Fields(line+" --region af-south-1")...)).Has("get-region-opt-status")
+		clitest.Output(t, asProcess(t, t.TempDir(), env, strings.Fields(line+" --region eu-west-1")...)).Has("get-caller-identity")
 	}
 }
 
@@ -115,5 +116,5 @@ func TestADeniedStateBucketSaysThatTheRolesOfTheCDKAreNotUsed(t *testing.T) {
 	defer server.Close()
 	env := []string{"AWS_ENDPOINT_URL=" + server.URL, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_REGION=us-east-1"}
 
-	printed{t, asProcess(t, t.TempDir(), env, "state", "list", "--direct")}.has("does not use the roles of cdk bootstrap", "slipway doctor")
+	clitest.Output(t, asProcess(t, t.TempDir(), env, "state", "list", "--direct")).Has("does not use the roles of cdk bootstrap", "slipway doctor")
 }

@@ -62,7 +62,7 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []add
 	if filter.Commit == audit.ShortCommit(filter.Commit) {
 		filter.Commit = strings.TrimSuffix(filter.Commit, "-dirty") // The list prints that after the beginning of a hash.
 	}
-	now := b.clock.Now()
+	now := b.Clock.Now()
 	filter.Since = f.audit.beginning(now)
 	if f.audit.until > 0 {
 		filter.Until = now.Add(-f.audit.until)
@@ -140,7 +140,7 @@ func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog
 	if queries := b.plane.Capabilities().Queries; queries != nil {
 		return queries.Audit(ctx, filter)
 	}
-	return audit.Search(ctx, b.plane.States().Objects, filter, b.clock.Now())
+	return audit.Search(ctx, b.plane.States().Objects, filter, b.Clock.Now())
 }
 
 // expiredRun returns the audit record of a run that has expired from the run log. If there is no audit record either, it returns the
@@ -154,7 +154,7 @@ func expiredRun(ctx context.Context, b *backend, word string, notFound error) (r
 		return runlog.Header{}, cmp.Or(err, notFound)
 	}
 	if found[0].Command != audit.PolicyPut { // It has never had more than its record.
-		b.streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
+		b.Streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
 	}
 	return found[0], nil
 }

@@ -16,7 +16,7 @@ func (b *backend) findDirectRuns(ctx context.Context, history *runchanges.Histor
 	// A control plane accepts one stack in a query.
 	_, err := parallel.Map(stacks, func(stack addrs.StackRef) ([]runlog.Header, error) { return history.Find(ctx, runIDs, stack) })
 	if err != nil {
-		b.streams.Diagnostics(diag.Diagnostics{{
+		b.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "history_incomplete", Summary: "the runs of --direct can't be read, and are left out", Detail: err.Error(),
 			Next: "`slipway runs list --since 30d` searches the audit trail, which has them too.",
 		}})

@@ -103,18 +103,18 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 
-	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
+	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
 	if gap != "" {
-		defer inv.streams.Notice("%s", gap) // It follows the table.
+		defer inv.Streams.Notice("%s", gap) // It follows the table.
 	}
 	if f.JSON {
-		return views.WriteJSON(inv.streams.Out, entries)
+		return views.WriteJSON(inv.Streams.Out, entries)
 	}
 	if f.resource != "" && len(entries) == 0 {
-		inv.streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
+		inv.Streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
 		return nil
 	}
-	inv.streams.RunTable(entries)
+	inv.Streams.RunTable(entries)
 	if len(stacks) == 0 && f.resource == "" && !f.audit.given() {
 		noticeWaitingRollouts(ctx, b)
 	}
@@ -132,9 +132,9 @@ func noticeWaitingRollouts(ctx context.Context, b *backend) {
 	for i := range events {
 		var s eventlog.Summary
 		s.Add(events[i]...)
-		s.Expire(b.clock.Now())
+		s.Expire(b.Clock.Now())
 		if s.Status == eventlog.Waiting {
-			b.streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", ids[i], ids[i])
+			b.Streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", ids[i], ids[i])
 		}
 	}
 }
@@ -210,7 +210,7 @@ func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addr
 	history := runchanges.NewHistory(b.plane)
 	b.findDirectRuns(ctx, history, stacks)
 	lists, err := parallel.Map(orAllStacks(stacks), func(stack addrs.StackRef) ([]runlog.Header, error) {
-		return recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.clock.Now())
+		return recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.Clock.Now())
 	})
 	if err != nil {
 		return nil, "", err

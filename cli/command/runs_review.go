@@ -119,33 +119,33 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 	if f.DryRun || !f.Yes {
 		first = approval.Decision{}
 	}
-	asked, err := queries.Review(ctx, h.RunID, caller(b.getenv), first)
+	asked, err := queries.Review(ctx, h.RunID, caller(b.Getenv), first)
 	if err != nil {
 		return err
 	}
-	w := b.streams.Out
+	w := b.Streams.Out
 	if f.JSON {
-		w = b.streams.Err
+		w = b.Streams.Err
 	}
-	if err := b.streams.Review(w, h, asked); err != nil {
+	if err := b.Streams.Review(w, h, asked); err != nil {
 		return err
 	}
 	if !f.DryRun && !f.Yes {
-		if err := confirm(ctx, b.streams, strings.ToUpper(decision.Verdict[:1])+decision.Verdict[1:]+" this run?"); err != nil {
+		if err := confirm(ctx, b.Streams, strings.ToUpper(decision.Verdict[:1])+decision.Verdict[1:]+" this run?"); err != nil {
 			return err
 		}
 		decision.Digest = asked.Digest
 		shown := asked.Warnings
-		if asked, err = queries.Review(ctx, h.RunID, caller(b.getenv), decision); err != nil {
+		if asked, err = queries.Review(ctx, h.RunID, caller(b.Getenv), decision); err != nil {
 			return err
 		}
 		_, stale := asked.SplitWarnings() // A state may have changed while the approver was reading.
-		b.streams.Diagnostics(slices.DeleteFunc(stale, func(d diag.Diagnostic) bool { return slices.Contains(shown, d) }))
+		b.Streams.Diagnostics(slices.DeleteFunc(stale, func(d diag.Diagnostic) bool { return slices.Contains(shown, d) }))
 	}
 	doc := views.NewReviewDocument(h, asked)
-	b.streams.ReviewOutcome(doc)
+	b.Streams.ReviewOutcome(doc)
 	if f.JSON {
-		return views.WriteJSON(b.streams.Out, doc)
+		return views.WriteJSON(b.Streams.Out, doc)
 	}
 	return nil
 }

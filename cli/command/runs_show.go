@@ -83,18 +83,18 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 	}
 	doc.Direct = history.IsDirect(h.RunID)
 	if err := addChanges(ctx, b, history, &doc); err != nil {
-		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "plan_unreadable", Summary: "the run's diff can't be read", Detail: err.Error()}})
+		inv.Streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "plan_unreadable", Summary: "the run's diff can't be read", Detail: err.Error()}})
 	}
 	if request, known := inv.requests.Load(h.Root); known {
 		doc.Next = request.Complete(inv.cmd.Root(), doc.Next)
 	}
 	if inv.json {
-		doc.Simulated = inv.streams.Simulated
-		return views.WriteJSON(inv.streams.Out, doc)
+		doc.Simulated = inv.Streams.Simulated
+		return views.WriteJSON(inv.Streams.Out, doc)
 	}
-	inv.streams.RunDetail(doc)
+	inv.Streams.RunDetail(doc)
 	if h.Root != "" && h.Root != h.RunID {
-		inv.streams.Notice("This is one stack's part of run %s.", h.Root)
+		inv.Streams.Notice("This is one stack's part of run %s.", h.Root)
 	}
 	return nil
 }
@@ -180,9 +180,9 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 	switch {
 	case err != nil || !lacking:
 	case b.plane.Capabilities().Reports != nil:
-		b.streams.Notice("The properties' values have expired, or they need the command state-pull in your admission rule.")
+		b.Streams.Notice("The properties' values have expired, or they need the command state-pull in your admission rule.")
 	default:
-		b.streams.Notice("The properties' values are no longer stored.")
+		b.Streams.Notice("The properties' values are no longer stored.")
 	}
 	return err
 }
@@ -207,7 +207,7 @@ func addWaitingPlan(ctx context.Context, b *backend, doc *views.RunDetailDocumen
 		return nil
 	}
 	if err == nil && len(doc.Plan) == 0 {
-		b.streams.Notice("The plan is shown to the run's requester, and to callers with the command state-pull for all of its stacks. "+
+		b.Streams.Notice("The plan is shown to the run's requester, and to callers with the command state-pull for all of its stacks. "+
 			"An approver reads it with `slipway runs approve %s --dry-run`.", waiter)
 	}
 	return err

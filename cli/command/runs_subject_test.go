@@ -1,9 +1,6 @@
 package command
 
 import (
-	"encoding/json"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,63 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
-	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
-
-func TestARolloutIsNamedByItsLastDigitsOrAsTheLatest(t *testing.T) {
-	for _, mode := range []releases.Mode{releases.Local, releases.Direct, releases.ControlPlane} {
-		t.Run(string(mode), func(t *testing.T) { afterUpgrade(t, mode, nameRollouts) })
-	}
-}
-
-func nameRollouts(u *upgrade) {
-	app := testfiles.Dir(u.T, map[string]string{
-		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "named", Template: "t.json"}),
-		"t.json":        `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "named"}}}}`,
-	})
-	flow := filepath.Join(u.TempDir(), "flow.yaml")
-	u.check(os.WriteFile(flow, []byte(`{environments: {named: {}}, steps: [{type: deploy, environment: named}, {type: approval}]}`), 0o600))
-	var r views.RolloutDocument
-	start := func() (id, digits string) {
-		r = views.RolloutDocument{}
-		u.check(json.Unmarshal([]byte(u.run("rollout run "+flow+" --until-approval --json --app "+app)), &r))
-		return r.ID, r.ID[len(r.ID)-6:]
-	}
-
-	id, digits := start()
-	u.run("runs show latest", "Rollout "+id)
-	u.run("runs show …"+digits, "Rollout "+id)
-	u.run("runs watch latest --until-approval", "Rollout "+id)
-	u.run("diagnose latest --json", runsOfRollout(&r)[0])
-	u.run("diagnose "+digits+" --json", runsOfRollout(&r)[0])
-	u.run("runs approve "+digits+" --comment fine", "Rollout "+id+" is approved")
-	u.run("runs watch "+digits, "SUCCEEDED")
-	u.background.Wait()
-
-	u.backgroundExit = exitFailed
-	id, digits = start()
-	u.run("runs reject "+digits, "Rollout "+id+" is rejected")
-	u.refused("runs watch latest", "approval_denied")
-
-	id, digits = start()
-	u.run("cancel "+digits, "Rollout "+id+" is being cancelled")
-	u.refused("runs watch "+digits, "has cancelled the rollout")
-
-	// A newer run is the latest one to show. It has ended, so only the rollout can be cancelled.
-	id, digits = start()
-	u.run("destroy named --yes --app " + app)
-	u.run("runs show latest", "destroy")
-	u.run("cancel latest", "Rollout "+id+" is being cancelled")
-	u.refused("runs watch "+digits, "has cancelled the rollout")
-	u.background.Wait()
-}
 
 // backendWith returns a backend whose run log has these runs, and rollouts with these IDs that have started at the zero time.
 func backendWith(t *testing.T, c plane.Capabilities, rollouts []string, runs ...runlog.Header) *backend {
@@ -84,7 +30,7 @@ func backendWith(t *testing.T, c plane.Capabilities, rollouts []string, runs ...
 		}
 	}
 
-	inv := newInvocation(&environment{clock: clock.Real{}})
+	inv := newInvocation(&Environment{Clock: clock.Real{}})
 	inv.cmd = &cobra.Command{}
 	return &backend{invocation: inv, plane: rolloutsOfTeams{log: log, capabilities: c}, selector: &locate.Selector{}}
 }

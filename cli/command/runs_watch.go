@@ -68,10 +68,10 @@ func runRunsWatch(ctx context.Context, inv *invocation, args []string, untilAppr
 	}
 	pr := newProgress(b, "Run "+h.RunID, views.Expectation{})
 	views.SetStacks(pr.view, runlog.StacksOf(family))
-	root, err := watch(ctx, readOnlyPlane{b.plane, inv.streams}, pr.follower, h.RunID)
+	root, err := watch(ctx, readOnlyPlane{b.plane, inv.Streams}, pr.follower, h.RunID)
 	if err != nil {
-		if errors.Is(context.Cause(ctx), errInterrupted) {
-			inv.streams.Notice("No longer watching run %s, which continues.", h.RunID)
+		if errors.Is(context.Cause(ctx), ErrInterrupted) {
+			inv.Streams.Notice("No longer watching run %s, which continues.", h.RunID)
 		}
 		return err
 	}

@@ -41,7 +41,7 @@ func newSandbox(inv *invocation) *cobra.Command {
 func connectToSandbox(ctx context.Context, inv *invocation) (*backend, error) {
 	g := *inv.global
 	g.Local = true
-	if err := g.check(inv.getenv); err != nil {
+	if err := g.check(inv.Getenv); err != nil {
 		return nil, err
 	}
 	return inv.connectWith(ctx, g)
@@ -59,8 +59,8 @@ var (
 // saySimulated ends the text that a command prints in the sandbox. A JSON document has a key instead.
 func (b *backend) saySimulated() {
 	command := commandName(b.cmd)
-	listing := slices.Contains(listingCommands, command) && b.streams.Out.Terminal
-	if !b.json && !b.streams.Quiet && (listing || slices.Contains(resultCommands, command)) {
-		b.streams.SaySimulated()
+	listing := slices.Contains(listingCommands, command) && b.Streams.Out.Terminal
+	if !b.json && !b.Streams.Quiet && (listing || slices.Contains(resultCommands, command)) {
+		b.Streams.SaySimulated()
 	}
 }

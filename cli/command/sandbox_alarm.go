@@ -61,8 +61,8 @@ func runSandboxSetAlarm(ctx context.Context, inv *invocation, f *sandboxSetAlarm
 		return err
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, doc)
+		return views.WriteJSON(inv.Streams.Out, doc)
 	}
-	inv.streams.Text("The alarm %s in %s/%s is %s.", doc.Name, doc.Account, doc.Region, doc.State)
+	inv.Streams.Text("The alarm %s in %s/%s is %s.", doc.Name, doc.Account, doc.Region, doc.State)
 	return nil
 }

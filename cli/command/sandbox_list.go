@@ -35,12 +35,12 @@ func runSandboxList(ctx context.Context, inv *invocation) (err error) {
 		return err
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, sandboxEntries(list))
+		return views.WriteJSON(inv.Streams.Out, sandboxEntries(list))
 	}
 	if len(list) == 0 && inv.global.Account != "" {
-		inv.streams.Notice("The sandbox has no resources in account %s.", inv.global.Account)
+		inv.Streams.Notice("The sandbox has no resources in account %s.", inv.global.Account)
 		return nil
 	}
-	inv.streams.SandboxTable(sandboxEntries(list))
+	inv.Streams.SandboxTable(sandboxEntries(list))
 	return nil
 }

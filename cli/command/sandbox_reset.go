@@ -50,7 +50,7 @@ func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags)
 	defer b.close(&err)
 	sim := b.plane.Capabilities().Simulation
 	if !f.Yes {
-		if !inv.streams.InTerminal {
+		if !inv.Streams.InTerminal {
 			return diag.Diagnostics{{
 				Severity: diag.Error,
 				Code:     "approval_needed",
@@ -59,7 +59,7 @@ func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags)
 				Next:     "Repeat the command with --yes.",
 			}}
 		}
-		ok, err := inv.streams.Ask(ctx, "Delete every resource of the simulated AWS, with all state and runs?")
+		ok, err := inv.Streams.Ask(ctx, "Delete every resource of the simulated AWS, with all state and runs?")
 		if err != nil {
 			return err
 		}
@@ -75,8 +75,8 @@ func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags)
 		return err
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, removedDocument{len(list)})
+		return views.WriteJSON(inv.Streams.Out, removedDocument{len(list)})
 	}
-	inv.streams.Text("The simulated AWS is empty. Resources removed: %d.", len(list))
+	inv.Streams.Text("The simulated AWS is empty. Resources removed: %d.", len(list))
 	return nil
 }

@@ -45,7 +45,7 @@ func runSandboxShow(ctx context.Context, inv *invocation, args []string) (err er
 	}
 	switch len(list) {
 	case 1:
-		return views.WriteJSON(inv.streams.Out, sandboxEntries(list)[0])
+		return views.WriteJSON(inv.Streams.Out, sandboxEntries(list)[0])
 	case 0:
 		return diag.Diagnostics{{
 			Severity: diag.Error,

@@ -43,7 +43,7 @@ func runSchema(inv *invocation, names, args []string) error {
 	if err != nil {
 		return usage(fmt.Sprintf("there is no schema %q", name), "`slipway schema` lists them with their commands.")
 	}
-	return views.WriteStored(inv.streams.Out, body)
+	return views.WriteStored(inv.Streams.Out, body)
 }
 
 func listSchemas(inv *invocation, names []string) error {
@@ -59,8 +59,8 @@ func listSchemas(inv *invocation, names []string) error {
 		}
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, list)
+		return views.WriteJSON(inv.Streams.Out, list)
 	}
-	inv.streams.SchemaTable(list)
+	inv.Streams.SchemaTable(list)
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
@@ -139,7 +140,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 	if len(names) > 1 && slices.Contains(names, "deployed") {
 		names = slices.DeleteFunc(names, func(name string) bool { return (name == "deployed") != slices.Contains(args, "--versions") })
 	}
-	if code != exitDone {
+	if code != ExitDone {
 		names = append(names, "failure", "result")
 	} else if slices.Contains(args, "--detach") {
 		names = append(names, "started")
@@ -182,9 +183,9 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	p := newProject(t)
-	p.write("flow.json", `{"steps": [{"type": "com.gitlab.cd.steps.approval"}]}`)
-	p.write("line.template.json", `{"Parameters": {"Name": {"Type": "String", "Default": "free"}}, "Outputs": {"Key": {"Value": {"Ref": "Behind"}}},
+	p := clitest.NewProject(t)
+	p.Write("flow.json", `{"steps": [{"type": "com.gitlab.cd.steps.approval"}]}`)
+	p.Write("line.template.json", `{"Parameters": {"Name": {"Type": "String", "Default": "free"}}, "Outputs": {"Key": {"Value": {"Ref": "Behind"}}},
 		"Conditions": {"Taken": {"Fn::Equals": [{"Ref": "Name"}, "taken"]}}, "Resources": {
 		"First": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "taken"}, "Metadata": {"aws:cdk:path": "Line/First/Resource"}},
 		"Other": {"Type": "AWS::SQS::Queue", "Condition": "Taken"},
@@ -194,14 +195,14 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	unseen, runID := maps.Clone(documents), ""
 	for _, stop := range tour {
 		args := strings.Fields(strings.ReplaceAll(stop.line, "RUN", runID) + " --json")
-		x := p.begin(args...)
-		<-x.done
-		if name, err := documentOf(args, x.cmd.ProcessState.ExitCode(), x.stdout.Bytes()); name != stop.document {
-			t.Errorf("%s has printed %q and no %s: %v\n%s", stop.line, name, stop.document, err, x.stderr.String())
+		x := p.Begin(args...)
+		x.Wait()
+		if name, err := documentOf(args, x.Cmd.ProcessState.ExitCode(), []byte(x.Stdout())); name != stop.document {
+			t.Errorf("%s has printed %q and no %s: %v\n%s", stop.line, name, stop.document, err, x.Stderr())
 		}
 		delete(unseen, stop.document)
 		if stop.document == "started" {
-			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.stdout.String())
+			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.Stdout())
 		}
 	}
 	delete(unseen, "check")     // this document needs CloudFormation, so package everyday checks it
@@ -209,7 +210,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	delete(unseen, "reviewed")  // this document needs a control plane, so the approval test checks it
 	delete(unseen, "onboarded") // this document needs AWS, so the onboard tests check it
 	for name, list := range map[string][]string{
-		"console": {firstOutputOf(t, "console", "--no-open", "--json")}, "outputs": {p.file("outputs.json").text}, "event": strings.Split(strings.TrimSpace(p.file("events.jsonl").text), "\n"),
+		"console": {firstOutputOf(t, "console", "--no-open", "--json")}, "outputs": {p.File("outputs.json").Text}, "event": strings.Split(strings.TrimSpace(p.File("events.jsonl").Text), "\n"),
 	} {
 		delete(unseen, name)
 		for _, document := range list {
@@ -234,12 +235,12 @@ func firstOutputOf(t *testing.T, args ...string) string {
 	defer stop()
 	var out strings.Builder
 	streams := &views.Streams{Out: views.Stream{Writer: io.MultiWriter(&out, onWrite(stop))}, Err: views.Stream{Writer: io.Discard}}
-	execute(ctx, &environment{streams: streams, getenv: os.Getenv, clock: clock.Real{}, open: openPlane}, append(args, "--local", "--local-dir", t.TempDir()))
+	Run(ctx, &Environment{Streams: streams, Getenv: os.Getenv, Clock: clock.Real{}, Open: OpenPlane}, append(args, "--local", "--local-dir", t.TempDir()))
 	return out.String()
 }
 
 func TestASchemaIsPrintedAndRejectsInvalidDocuments(t *testing.T) {
-	printed{t, firstOutputOf(t, "schema", "result")}.has(`"SUCCEEDED"`, "`plan` is set for a dry run")
+	clitest.Output(t, firstOutputOf(t, "schema", "result")).Has(`"SUCCEEDED"`, "`plan` is set for a dry run")
 	for _, document := range []string{`{"runs": []}`, `{"result": 1, "runs": []}`, `{"result": "FAILED", "runs": [{}]}`} {
 		if shapes.Check("result", []byte(document)) == nil {
 			t.Errorf("%s fits", document)

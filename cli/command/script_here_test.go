@@ -73,7 +73,7 @@ func slipwayHere(ts *testscript.TestScript, negated bool, args []string) {
 	ts.Check(err)
 	defer enter(ts, home, os.Environ())
 	enter(ts, ts.MkAbs("."), scriptEnvironment(ts))
-	if code := scriptCommand(args, files[0], files[1], files[2]); (code != exitDone) != negated {
+	if code := scriptCommand(args, files[0], files[1], files[2]); (code != ExitDone) != negated {
 		ts.Fatalf("unexpected exit code %d", code)
 	}
 }

@@ -15,35 +15,18 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 )
 
 // TestMain provides the slipway command for the scripts. It uses a fake plane from fake.json in the working directory, or the sandbox if
 // SIMULATED is set.
 func TestMain(m *testing.M) {
-	isolated.Serve()
-	_ = os.Setenv("AWS_EC2_METADATA_DISABLED", "true") // synth and list look for credentials even if a test supplies the Plane.
-	if os.Getenv(processTest) != "" {
-		os.Exit(Main()) // Another test has started this binary to act as the slipway command.
-	}
-	if os.Getenv(scriptTest) != "" {
-		os.Exit(scriptCommand(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
-	}
-	_ = os.Unsetenv("GITHUB_ACTIONS") // The tested commands must not report to the real CI job.
-	for _, name := range []string{"GITHUB_SERVER_URL", "CI_JOB_URL", "CI_MERGE_REQUEST_IID"} {
-		_ = os.Unsetenv(name) // Nor must their runs name it.
-	}
-	// A deploy asks Git for the commit of its directory. It must not find this repository, whose status takes longer than many deploys.
-	if above, err := filepath.Abs(".."); err == nil {
-		_ = os.Setenv("GIT_CEILING_DIRECTORIES", above)
-	}
-	isolated.Default = isolated.Here // The commands that run as processes still start a child for their drivers.
-	goroutines.StartWithLargeStacks()
-	m.Run()
+	clitest.ActAs(clitest.ProcessVariable, Main)
+	clitest.ActAs(scriptTest, func() int { return scriptCommand(os.Args[1:], os.Stdin, os.Stdout, os.Stderr) })
+	clitest.RunTests(m)
 }
 
 // scriptTest is the environment variable that makes the test binary act as the slipway command of a script.
@@ -51,16 +34,16 @@ const scriptTest = "SLIPWAY_SCRIPT_TEST"
 
 // scriptCommand runs a command line of a script, and returns its exit code.
 func scriptCommand(args []string, in, out, errs *os.File) int {
-	env := &environment{
-		streams: views.NewStreams(in, out, errs, os.Getenv),
-		getenv:  os.Getenv,
-		clock:   clock.Real{},
-		open: func(_ context.Context, g globalFlags) (plane.Plane, error) {
+	env := &Environment{
+		Streams: views.NewStreams(in, out, errs, os.Getenv),
+		Getenv:  os.Getenv,
+		Clock:   clock.Real{},
+		Open: func(_ context.Context, g GlobalFlags) (plane.Plane, error) {
 			if !g.Local {
 				return nil, noControlPlane(errNoCredentials, "there is none in this test")
 			}
 			if os.Getenv("SIMULATED") != "" {
-				return openPlane(context.Background(), g)
+				return OpenPlane(context.Background(), g)
 			}
 			f, err := readFake("fake.json")
 			if err == nil {
@@ -72,7 +55,7 @@ func scriptCommand(args []string, in, out, errs *os.File) int {
 	ctx, interrupts, stop := interruptible(context.Background())
 	env.interrupts = interrupts
 	var stdout bytes.Buffer
-	env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
+	env.Streams.Out.Writer = io.MultiWriter(env.Streams.Out.Writer, &stdout)
 	inv := newInvocation(env)
 	code := inv.execute(ctx, args)
 	stop()

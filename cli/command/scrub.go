@@ -65,7 +65,7 @@ func runScrub(ctx context.Context, inv *invocation, f *scrubFlags, args []string
 		return found
 	})
 	if err == nil && found && f.Fail {
-		return exitError{exitFailed}
+		return exitError{ExitFailed}
 	}
 	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
@@ -24,7 +25,7 @@ func asProcess(t *testing.T, dir string, env []string, args ...string) string {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), exe, args...)
-	cmd.Dir, cmd.Env = dir, append([]string{processTest + "=1", "HOME=" + dir, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}, env...)
+	cmd.Dir, cmd.Env = dir, append([]string{clitest.ProcessVariable + "=1", "HOME=" + dir, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}, env...)
 	out, _ := cmd.CombinedOutput() // The callers check the output.
 	return string(out)
 }
@@ -118,7 +119,7 @@ func TestFlagsAndVariablesOverrideTheProjectsMode(t *testing.T) {
 		{"control-plane", "", "--local", true},
 	} {
 		env, requests := countedAWS(t)
-		settings, _ := json.Marshal(jsonObject{"context": jsonObject{"slipway": jsonObject{"mode": c.mode}}})
+		settings, _ := json.Marshal(map[string]any{"context": map[string]any{"slipway": map[string]any{"mode": c.mode}}})
 		dir := projectWith(t, map[string]string{"cdk.json": string(settings)})
 		out := asProcess(t, dir, append(env, strings.Fields(c.variable)...), strings.Fields("state list "+c.flag)...)
 		if local := requests.Load() == 0; local != c.local || local && strings.Contains(out, "Error") {

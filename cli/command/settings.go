@@ -71,7 +71,7 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 		return err
 	}
 	if hasApp {
-		warnOfDuplicateKeys(inv.streams, home)
+		warnOfDuplicateKeys(inv.Streams, home)
 	}
 	if err := inherited.apply(); err != nil {
 		return err
@@ -82,7 +82,7 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 		}
 	}
 	if hasApp && len(settings.Ignored) > 0 {
-		inv.streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
+		inv.Streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) err
 		return refusal("invalid_setting", describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)
 	}
 	for _, name := range []string{"local", "direct", "plane"} {
-		named := cmd.Flags().Changed(name) || inv.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
+		named := cmd.Flags().Changed(name) || inv.Getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
 		// A flag or variable that only turns off some other mode does not override cdk.json. For example, if cdk.json sets the mode to
 		// "local", SLIPWAY_DIRECT=0 must not send the deploy to AWS.
 		turnsOffAnother := name != mode && (name == "local" && !inv.global.Local || name == "direct" && !inv.global.Direct)
@@ -119,8 +119,8 @@ func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) err
 	}
 	inv.global.Local = mode == "local"
 	inv.global.Direct = mode == "direct"
-	if !inv.streams.Quiet {
-		inv.streams.Notice("Using %s.", describeSetting("mode", s))
+	if !inv.Streams.Quiet {
+		inv.Streams.Notice("Using %s.", describeSetting("mode", s))
 	}
 	return nil
 }
@@ -139,26 +139,26 @@ func warnOfDuplicateKeys(streams *views.Streams, home string) {
 
 func applyProfileAndRegion(inv *invocation, cmd *cobra.Command, settings synth.Settings) error {
 	if s, ok := settings.Flags["profile"]; ok && !inv.global.Local && !cmd.Flags().Changed("profile") {
-		switch other := cmp.Or(inv.getenv("AWS_PROFILE"), inv.getenv("AWS_DEFAULT_PROFILE")); {
+		switch other := cmp.Or(inv.Getenv("AWS_PROFILE"), inv.Getenv("AWS_DEFAULT_PROFILE")); {
 		case other == "":
 			inv.global.Profile, inv.settings.profile = s.Values[0], describeSetting("profile", s)
 		case other != s.Values[0]:
-			inv.streams.Notice("Using the profile %q of the environment instead of %s.", other, describeSetting("profile", s))
+			inv.Streams.Notice("Using the profile %q of the environment instead of %s.", other, describeSetting("profile", s))
 		}
 	}
 	if s, ok := settings.Flags["region"]; ok && !cmd.Flags().Changed("region") {
 		region := partition.Region(s.Values[0])
-		switch other := partition.Region(cmp.Or(inv.getenv("AWS_REGION"), inv.getenv("AWS_DEFAULT_REGION"))); {
+		switch other := partition.Region(cmp.Or(inv.Getenv("AWS_REGION"), inv.Getenv("AWS_DEFAULT_REGION"))); {
 		case other == "" && !regionName.MatchString(region):
 			return refusal("invalid_setting", describeSetting("region", s)+" is not a valid region", "Set it to a region such as eu-west-1.")
 		case other == "":
 			inv.global.Region, inv.settings.region = region, describeSetting("region", s)
 		case other != region:
-			inv.streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
+			inv.Streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
 		}
 	}
-	if place := inv.settings.profileAndRegion(); place != "" && !inv.streams.Quiet {
-		inv.streams.Notice("Using %s.", place)
+	if place := inv.settings.profileAndRegion(); place != "" && !inv.Streams.Quiet {
+		inv.Streams.Notice("Using %s.", place)
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 		}
 		// Earlier releases ignored the "profile" and "region" settings in cdk.json. Connect without them, to find where such a release
 		// would have deployed. If there are no credentials, no state bucket or no control plane there, it can't have deployed the stacks.
-		former, unusable := b.open(ctx, g)
+		former, unusable := b.Open(ctx, g)
 		if unusable != nil {
 			return ctx.Err()
 		}
@@ -202,7 +202,7 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 			deployed, err = there.DeployedWithNames(ctx, fresh)
 		}
 		if err != nil {
-			b.streams.Diagnostics(diag.Diagnostics{{
+			b.Streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "stack_not_searched", Summary: "it is not known whether the stacks were deployed without " + b.settings.profileAndRegion(),
 				Detail: err.Error(),
 			}})

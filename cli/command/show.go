@@ -33,15 +33,15 @@ func runShow(ctx context.Context, inv *invocation, args []string) error {
 		return err
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, file)
+		return views.WriteJSON(inv.Streams.Out, file)
 	}
-	inv.streams.Plan(inv.streams.Out, file.Plan, views.Detail)
-	inv.streams.Simulated = file.Simulated
-	inv.streams.SaySimulated()
+	inv.Streams.Plan(inv.Streams.Out, file.Plan, views.Detail)
+	inv.Streams.Simulated = file.Simulated
+	inv.Streams.SaySimulated()
 	target := "AWS"
 	if file.Simulated {
 		target = "the simulated AWS"
 	}
-	inv.streams.Notice("The plan was created at %s for %s, from the assembly in %s.", file.CreatedAt.UTC().Format(time.DateTime+" UTC"), target, file.Assembly)
+	inv.Streams.Notice("The plan was created at %s for %s, from the assembly in %s.", file.CreatedAt.UTC().Format(time.DateTime+" UTC"), target, file.Assembly)
 	return nil
 }

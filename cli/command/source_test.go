@@ -2,14 +2,11 @@ package command
 
 import (
 	"context"
-	"io"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/cli/views/pipeline"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -35,28 +32,6 @@ func TestAJobNamesItsPullRequestOrElseItself(t *testing.T) {
 		if got := pipeline.SourceURL(func(name string) string { return values[name] }); got != want {
 			t.Errorf("with %s the address is %q, want %q", variables, got, want)
 		}
-	}
-}
-
-func TestARunShowsTheJobThatHasStartedIt(t *testing.T) {
-	in := newInProcess(t, `{"Resources": {"Q": {"Type": "AWS::SQS::Queue"}}}`)
-	t.Chdir(in.dir)
-	var output strings.Builder
-	for _, line := range []string{"deploy --all --yes --app cdk.out --local", "runs show App --local"} {
-		output.Reset()
-		env := &environment{
-			streams: &views.Streams{Out: views.Stream{Writer: &output}, Err: views.Stream{Writer: io.Discard}, In: strings.NewReader("")},
-			getenv: func(name string) string {
-				return map[string]string{"CI_JOB_URL": "https://git.example/-/jobs/77"}[name]
-			},
-			clock: clock.Real{}, open: openPlane,
-		}
-		if code := execute(t.Context(), env, strings.Fields(line)); code != exitDone {
-			t.Fatalf("%s exits with %d:\n%s", line, code, &output)
-		}
-	}
-	if want := "https://git.example/-/jobs/77 (the caller's claim)"; !strings.Contains(output.String(), want) {
-		t.Errorf("the run lacks %q:\n%s", want, &output)
 	}
 }
 
@@ -109,7 +84,7 @@ func TestADetachedDeployNamesTheConsoleAndAPendingApproval(t *testing.T) {
 			code, output := executeOn(t, p, append(args, c.flags...)...)
 			output = strings.Join(strings.Fields(output), " ")
 			for _, want := range []string{c.want, "`slipway console d1 --plane=blue`", "https://console.example/d1"} {
-				if code != exitDone || !strings.Contains(output, want) || strings.Contains(output, c.without) {
+				if code != ExitDone || !strings.Contains(output, want) || strings.Contains(output, c.without) {
 					t.Errorf("the exit code is %d, want %q and not %q in: %s", code, want, c.without, output)
 				}
 			}

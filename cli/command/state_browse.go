@@ -48,7 +48,7 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 			"Leave out the last key to list the keys.")
 	}
 	if f.JSON {
-		return views.WriteJSON(inv.streams.Out, member)
+		return views.WriteJSON(inv.Streams.Out, member)
 	}
-	return inv.streams.Browse(ctx, args[0], record, args[1:])
+	return inv.Streams.Browse(ctx, args[0], record, args[1:])
 }

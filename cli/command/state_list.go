@@ -41,7 +41,7 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 		return err
 	}
 	interrupted := map[addrs.StackRef]bool{}
-	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool {
+	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool {
 		interrupted[h.Stack] = true
 		return cmp.Or(b.selector.Scope.Account, h.Stack.Account) == h.Stack.Account
 	})
@@ -53,13 +53,13 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 		entries = append(entries, views.StateEntry(e))
 	}
 	if !list.Complete {
-		defer inv.streams.Limited("stacks")
+		defer inv.Streams.Limited("stacks")
 	}
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, entries)
+		return views.WriteJSON(inv.Streams.Out, entries)
 	}
 	if list.Complete || len(entries) > 0 {
-		inv.streams.StateTable(entries)
+		inv.Streams.StateTable(entries)
 	}
 	return nil
 }

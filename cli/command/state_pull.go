@@ -35,7 +35,7 @@ func runStatePull(ctx context.Context, inv *invocation, args []string) error {
 	if err != nil {
 		return err
 	}
-	return views.WriteStored(inv.streams.Out, body)
+	return views.WriteStored(inv.Streams.Out, body)
 }
 
 // pullAddress opens the Plane and reads the state file of the stack at an address.

@@ -46,7 +46,7 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		return err
 	}
 	defer b.close(&err)
-	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return h.Stack.Name == stack && b.selector.Scope.Has(h.Stack) })
+	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool { return h.Stack.Name == stack && b.selector.Scope.Has(h.Stack) })
 	states := locate.StatesOf(b.plane)
 	files, err := b.selector.Scope.Find(ctx, states, stack)
 	if err != nil {
@@ -57,13 +57,13 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		if err != nil {
 			return err
 		}
-		return views.WriteStored(inv.streams.Out, redactInstanceID(body))
+		return views.WriteStored(inv.Streams.Out, redactInstanceID(body))
 	}
 	rec, _, warnings, err := files.LoadLenient(ctx)
 	if err != nil {
 		return err
 	}
-	inv.streams.Diagnostics(warnings)
+	inv.Streams.Diagnostics(warnings)
 	var list []views.RecordResource
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
@@ -79,10 +79,10 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 	if files.Account != states.Account() || b.selector.Scope.Account != "" {
 		entry.Account, entry.StatePrefix = files.Account, files.Prefix()
 	}
-	inv.streams.Record(entry, list, rec.Outputs)
-	noticeUnfinished(ctx, inv.streams, files, rec)
+	inv.Streams.Record(entry, list, rec.Outputs)
+	noticeUnfinished(ctx, inv.Streams, files, rec)
 	for _, o := range rec.Orphans {
-		inv.streams.Notice("Orphan: a rollback has retained %s %s.", o.Resource.ResourceType, o.Resource.PhysicalID)
+		inv.Streams.Notice("Orphan: a rollback has retained %s %s.", o.Resource.ResourceType, o.Resource.PhysicalID)
 	}
 	return nil
 }

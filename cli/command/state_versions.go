@@ -57,9 +57,9 @@ func runStateVersions(ctx context.Context, inv *invocation, f *stateVersionsFlag
 		return err
 	}
 	if out.Report != nil && !f.JSON {
-		inv.streams.StateVersions(*out.Report)
+		inv.Streams.StateVersions(*out.Report)
 	}
-	return out.end(inv.streams, f.JSON)
+	return out.end(inv.Streams, f.JSON)
 }
 
 // versionedStack finds a stack whose current state file may have been deleted. It returns a one-element list to put in the request for the

@@ -28,19 +28,19 @@ func (c *change) statefulAtRisk(list []plan.StackView) []string {
 // approveStateful asks for confirmation before the watch command or --hotswap deletes or replaces a stateful resource. Users don't expect
 // that, because these two features never delete a resource in the CDK CLI. So neither --yes nor --require-approval skips this prompt.
 func (c *change) approveStateful(ctx context.Context, p planned, atRisk []string) error {
-	if c.flags.JSON || c.streams.Quiet && c.flags.Yes { // With these flags the plan has not been printed yet, so print it now.
-		c.streams.Plan(c.streams.Err, p.views, views.Summary)
+	if c.flags.JSON || c.Streams.Quiet && c.flags.Yes { // With these flags the plan has not been printed yet, so print it now.
+		c.Streams.Plan(c.Streams.Err, p.views, views.Summary)
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: "stateful_at_risk", Summary: c.flags.keepsStateful + " does not delete or replace a stateful resource without asking",
 		Detail: "this deploy would affect " + strings.Join(atRisk, ", "),
 	}
-	if !c.streams.InTerminal {
+	if !c.Streams.InTerminal {
 		d.Severity, d.Detail = diag.Error, d.Detail+"; standard input is not a terminal, so nothing was deployed"
 		d.Next = "Revert the change in the app. If you mean it, run `slipway deploy` once without --watch and --hotswap."
 		return diag.Diagnostics{d}
 	}
-	c.streams.Diagnostics(diag.Diagnostics{d})
+	c.Streams.Diagnostics(diag.Diagnostics{d})
 	yes, err := c.ask(ctx, "Deploy these changes?", p)
 	if err == nil && !yes {
 		return diag.Errorf("nothing was deployed", "the plan was not approved").WithCode("not_approved")

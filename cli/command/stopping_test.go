@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -18,22 +19,22 @@ import (
 func TestStoppingLeavesAnUnfinishedResourceThatIsNotAFailure(t *testing.T) {
 	inEachIncident(t, pendingStream, func(in hangingShop) {
 		deploy := in.hang(deployIncident)
-		in.run(exitDone, "cancel Shop")
-		out := deploy.ends(exitFailed).has("unfinished create Shop/Slow", "CANCELLED", "1 unfinished").lacks("FAILED", "Error")
-		if n := strings.Count(out.text, "`slipway rollback"); n != 1 {
+		in.run(ExitDone, "cancel Shop")
+		out := deploy.ends(ExitFailed).Has("unfinished create Shop/Slow", "CANCELLED", "1 unfinished").Lacks("FAILED", "Error")
+		if n := strings.Count(out.Text, "`slipway rollback"); n != 1 {
 			in.Errorf("the rollback is advised %d times, want once", n)
 		}
 
-		in.run(exitDone, "events Shop").has("unfinished create Slow").lacks("FAILED")
-		in.run(exitDone, "diagnose Shop").has("Root cause: the run was cancelled", "1 unfinished").lacks("could not")
-		show := in.run(exitDone, "runs show Shop").has("UNFINISHED", "`slipway rollback").lacks("FAILED")
-		in.run(exitFailed, "runs watch Shop --json").has(`"unfinished": [`, `"unfinished": 1`)
-		in.run(exitDone, "diff Shop --app app").has("the deploy takes over its wait")
+		in.run(ExitDone, "events Shop").Has("unfinished create Slow").Lacks("FAILED")
+		in.run(ExitDone, "diagnose Shop").Has("Root cause: the run was cancelled", "1 unfinished").Lacks("could not")
+		show := in.run(ExitDone, "runs show Shop").Has("UNFINISHED", "`slipway rollback").Lacks("FAILED")
+		in.run(ExitFailed, "runs watch Shop --json").Has(`"unfinished": [`, `"unfinished": 1`)
+		in.run(ExitDone, "diff Shop --app app").Has("the deploy takes over its wait")
 
-		again := in.start(show.advised("deploy") + " --yes")
+		again := in.start(advisedIn(show, "deploy") + " --yes")
 		again.waits()
 		in.stall(false)
-		again.ends(exitDone)
+		again.ends(ExitDone)
 	})
 }
 
@@ -48,40 +49,40 @@ func TestStoppingAfterAFailureBlamesOnlyThatFailure(t *testing.T) {
 		time.Sleep(time.Minute)
 		in.stall(false)
 
-		deploy.ends(exitFailed).has("unfinished create", "1 operation failed").lacks("Error:", "StackFailed")
-		in.run(exitDone, "diagnose Shop").has("Root cause: could not create Seed").lacks("Also:")
+		deploy.ends(ExitFailed).Has("unfinished create", "1 operation failed").Lacks("Error:", "StackFailed")
+		in.run(ExitDone, "diagnose Shop").Has("Root cause: could not create Seed").Lacks("Also:")
 	})
 }
 
 func TestStoppingKeepsAHandlersWaitUntilTheAdvisedForceUnlock(t *testing.T) {
 	inEachIncident(t, silentHandler, func(in hangingShop) {
 		deploy := in.hang(deployIncident)
-		in.run(exitFailed, deployIncident).has("`slipway cancel ").lacks("force-unlock")
-		unlock := in.run(exitDone, "cancel Shop").has("the create of Shop/Seed").advised("force-unlock")
-		deploy.waits().has("the handler may still be working", unlock)
-		in.run(exitDone, "runs show Shop").has("the handler may still be working", unlock)
-		in.run(exitFailed, deployIncident).has("is locked", "Shop/Seed", unlock).lacks("slipway cancel")
+		in.run(ExitFailed, deployIncident).Has("`slipway cancel ").Lacks("force-unlock")
+		unlock := advisedIn(in.run(ExitDone, "cancel Shop").Has("the create of Shop/Seed"), "force-unlock")
+		deploy.waits().Has("the handler may still be working", unlock)
+		in.run(ExitDone, "runs show Shop").Has("the handler may still be working", unlock)
+		in.run(ExitFailed, deployIncident).Has("is locked", "Shop/Seed", unlock).Lacks("slipway cancel")
 
-		in.run(exitFailed, "rollback Shop --yes").has(unlock)
+		in.run(ExitFailed, "rollback Shop --yes").Has(unlock)
 		if in.mode == "" {
-			in.run(exitFailed, "force-unlock Shop").has("`slipway force-unlock Shop --direct --state-bucket=team-state`")
+			in.run(ExitFailed, "force-unlock Shop").Has("`slipway force-unlock Shop --direct --state-bucket=team-state`")
 		}
 
-		in.start(unlock).ends(exitDone).has("Unlocked stack Shop", "Shop/Seed (Custom::Seed) may still be running in its handler")
+		in.start(unlock).ends(ExitDone).Has("Unlocked stack Shop", "Shop/Seed (Custom::Seed) may still be running in its handler")
 		in.stall(false)
-		in.run(exitDone, deployIncident)
-		deploy.ends(exitFailed)
+		in.run(ExitDone, deployIncident)
+		deploy.ends(ExitFailed)
 	})
 }
 
 func TestStoppingByForceShowsWhatTheRecoveryWaitsFor(t *testing.T) {
 	inEachIncident(t, silentHandler, func(in hangingShop) {
 		deploy := in.hang(deployIncident)
-		in.start("force-unlock Shop" + directMode).ends(exitDone)
+		in.start("force-unlock Shop" + directMode).ends(ExitDone)
 		in.stall(false)
 
-		in.run(exitDone, deployIncident).has("waits for the create of Shop/Seed")
-		deploy.ends(exitFailed)
+		in.run(ExitDone, deployIncident).Has("waits for the create of Shop/Seed")
+		deploy.ends(ExitFailed)
 	})
 }
 
@@ -91,18 +92,18 @@ func TestStoppingByForceNamesWhatAnOperationLeaves(t *testing.T) {
 		"may leave a resource that the state does not list": {Action: "create"},
 		"may go on in AWS":                                  {Action: "create", PhysicalID: "live"},
 	} {
-		printed{t, leftBehindByOperation(waits.Wait{Op: op})}.has(want)
+		clitest.Output(t, leftBehindByOperation(waits.Wait{Op: op})).Has(want)
 	}
 }
 
 func TestStoppingDoesNotPromiseToGiveUpADeleteByCloudControl(t *testing.T) {
 	const exception = "except for a delete that Cloud Control has accepted"
-	notice := func(action string) printed {
-		return printed{t, keptWaitsNotice([]waits.Wait{{Op: runlog.Op{Action: action}}}, "you", "`slipway force-unlock Shop`")}
+	notice := func(action string) clitest.Printed {
+		return clitest.Output(t, keptWaitsNotice([]waits.Wait{{Op: runlog.Op{Action: action}}}, "you", "`slipway force-unlock Shop`"))
 	}
 
-	notice("delete").has(exception)
-	notice("create").lacks(exception)
+	notice("delete").Has(exception)
+	notice("create").Lacks(exception)
 }
 
 func TestStoppingARollout(t *testing.T) {
@@ -110,11 +111,11 @@ func TestStoppingARollout(t *testing.T) {
 		testfiles.Write(in, ".", "flow.yaml", `steps: [{type: deploy, environment: staging}]`)
 		testfiles.Write(in, ".", "environments.yaml", `staging: {account: "123456789012", region: us-east-1}`)
 		rollout := in.hang("rollout run flow.yaml --environments environments.yaml --app app")
-		out := rollout.output().has("The rollout waits for the create of Shop/Slow")
+		out := rollout.output().Has("The rollout waits for the create of Shop/Slow")
 
-		in.run(exitDone, "cancel "+regexp.MustCompile(`\b\d{18}\b`).FindString(out.text))
-		rollout.ends(exitFailed).has("cancelled")
-		in.run(exitDone, "runs show Shop").has("UNFINISHED")
+		in.run(ExitDone, "cancel "+regexp.MustCompile(`\b\d{18}\b`).FindString(out.Text))
+		rollout.ends(ExitFailed).Has("cancelled")
+		in.run(ExitDone, "runs show Shop").Has("UNFINISHED")
 	})
 }
 
@@ -123,28 +124,28 @@ func TestStoppingWithSIGTERMThenFollowingTheAdvice(t *testing.T) {
 	for command, want := range map[string]string{"rollback": "good", "deploy": "fixed"} {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
-			p := newProject(t)
+			p := clitest.NewProject(t)
 			version := func(image string) {
-				p.write("line.template.json", `{"Resources": {
+				p.Write("line.template.json", `{"Resources": {
 					"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "`+image+`", "ContainerDefinitions": [{"Name": "web", "Image": "`+image+`"}]}},
 					"Web": {"Type": "AWS::ECS::Service", "Properties": {"TaskDefinition": {"Ref": "Task"}}}}}`)
 			}
 			version("good")
-			p.piped(exitDone, "deploy --yes --full-wait --app app")
+			p.Piped(ExitDone, "deploy --yes --full-wait --app app")
 
 			version("bad")
-			x := p.begin(slow("deploy", "--full-wait", "--verbose", "--sandbox-speed", "1")...)
-			x.until("updating line/Web")
-			if err := x.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+			x := p.Begin(clitest.Slow("deploy", "--full-wait", "--verbose", "--sandbox-speed", "1")...)
+			x.Until("updating line/Web")
+			if err := x.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 				t.Fatal(err)
 			}
-			x.end(exitInterrupted)
-			out := printed{t, x.stderr.String() + x.stdout.String()}.has("unfinished update line/Web", "1 unfinished").lacks("FAILED")
+			x.End(ExitInterrupted)
+			out := clitest.Output(t, x.Stderr()+x.Stdout()).Has("unfinished update line/Web", "1 unfinished").Lacks("FAILED")
 
 			version("fixed")
-			p.piped(exitDone, out.advised(command)+" --yes")
+			p.Piped(ExitDone, advisedIn(out, command)+" --yes")
 			var live []views.SandboxEntry
-			p.slipway(&live, "sandbox", "list")
+			p.Slipway(&live, "sandbox", "list")
 			i := slices.IndexFunc(live, func(r views.SandboxEntry) bool { return r.Type == "AWS::ECS::Service" })
 			if got := fmt.Sprint(live[i].Properties["TaskDefinition"]); !strings.Contains(got, "/"+want+":") {
 				t.Errorf("the service runs %s, want the version %s", got, want)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
@@ -114,7 +115,7 @@ func (r *running) Write(p []byte) (int, error) {
 	return r.text.Write(p)
 }
 
-func (in hangingShop) open(ctx context.Context, g globalFlags) (plane.Plane, error) {
+func (in hangingShop) open(ctx context.Context, g GlobalFlags) (plane.Plane, error) {
 	cfg := fakeplane.Config(in.perimeter)
 	if !g.Direct {
 		return findPlane(ctx, cfg, g)
@@ -126,14 +127,14 @@ func (in hangingShop) open(ctx context.Context, g globalFlags) (plane.Plane, err
 // start starts a command exactly as it is written.
 func (in hangingShop) start(line string) *running {
 	r := &running{hangingShop: in, line: line, done: make(chan struct{})}
-	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: r}, Err: views.Stream{Writer: r}, In: strings.NewReader("")},
-		getenv:  func(string) string { return "" }, clock: clock.Real{}, open: in.open,
+	env := &Environment{
+		Streams: &views.Streams{Out: views.Stream{Writer: r}, Err: views.Stream{Writer: r}, In: strings.NewReader("")},
+		Getenv:  func(string) string { return "" }, Clock: clock.Real{}, Open: in.open,
 	}
 
 	go func() {
 		defer close(r.done)
-		r.code = execute(in.Context(), env, strings.Fields(line))
+		r.code = Run(in.Context(), env, strings.Fields(line))
 	}()
 	in.Cleanup(func() { <-r.done })
 	return r
@@ -148,20 +149,20 @@ func (in hangingShop) hang(line string) *running {
 }
 
 // run runs a command, which must end within a minute.
-func (in hangingShop) run(code int, line string) printed {
+func (in hangingShop) run(code int, line string) clitest.Printed {
 	in.Helper()
 	return in.start(line + in.mode).ends(code)
 }
 
-func (r *running) output() printed {
+func (r *running) output() clitest.Printed {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Logf("$ slipway %s\n%s", r.line, r.text.String())
-	return printed{r.T, r.text.String()}
+	return clitest.Output(r.T, r.text.String())
 }
 
 // waits checks that the command does not end in the next minute, and returns its output so far.
-func (r *running) waits() printed {
+func (r *running) waits() clitest.Printed {
 	r.Helper()
 	select {
 	case <-r.done:
@@ -173,7 +174,7 @@ func (r *running) waits() printed {
 }
 
 // ends checks that the command ends in the next minute, and returns its output.
-func (r *running) ends(code int) printed {
+func (r *running) ends(code int) clitest.Printed {
 	r.Helper()
 	select {
 	case <-r.done:
@@ -189,16 +190,16 @@ func (r *running) ends(code int) printed {
 	return out
 }
 
-// advised returns the last command of that name which the output advises, without "slipway".
-func (p printed) advised(command string) string {
+// advisedIn returns the last command of that name which the output advises, without "slipway".
+func advisedIn(p clitest.Printed, command string) string {
 	p.Helper()
-	for _, quoted := range slices.Backward(suggest.QuotedCommand.FindAllString(p.text, -1)) {
+	for _, quoted := range slices.Backward(suggest.QuotedCommand.FindAllString(p.Text, -1)) {
 		line := strings.TrimPrefix(strings.Trim(quoted, "`"), "slipway ")
 		if strings.HasPrefix(line, command) {
 			return line
 		}
 	}
 
-	p.Fatalf("no `slipway %s` is advised:\n%s", command, p.text)
+	p.Fatalf("no `slipway %s` is advised:\n%s", command, p.Text)
 	return ""
 }

@@ -28,18 +28,18 @@ func TestACommandReportsHowLongTheUserHasWaited(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		wall := &clocktest.Fake{}
-		env := &environment{
-			streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: io.Discard}, In: slowAnswer{wall}, InTerminal: true},
-			getenv:  func(string) string { return "" }, clock: &clocktest.Fake{AutoAdvance: true}, waited: startStopwatch(wall),
-			open: func(context.Context, globalFlags) (plane.Plane, error) {
+		env := &Environment{
+			Streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: io.Discard}, In: slowAnswer{wall}, InTerminal: true},
+			Getenv:  func(string) string { return "" }, Clock: &clocktest.Fake{AutoAdvance: true}, waited: startStopwatch(wall),
+			Open: func(context.Context, GlobalFlags) (plane.Plane, error) {
 				// Opening the Plane takes 7 seconds. The reported time must include them, although the run has not started yet.
 				wall.Advance(7 * time.Second)
 				return onePlan(create), nil
 			},
 		}
-		code := execute(t.Context(), env, []string{"deploy", "Shop/Data", "--app", "testdata/assembly", "--local", flag})
+		code := Run(t.Context(), env, []string{"deploy", "Shop/Data", "--app", "testdata/assembly", "--local", flag})
 		for _, text := range want {
-			if code != exitDone || !strings.Contains(out.String(), text) {
+			if code != ExitDone || !strings.Contains(out.String(), text) {
 				t.Errorf("%s: exit code %d, and %q is expected in:\n%s", flag, code, text, out.String())
 			}
 		}

@@ -85,7 +85,7 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 	if err != nil {
 		return err
 	}
-	if err := printAnnotations(inv.streams, stacks, f.app); err != nil {
+	if err := printAnnotations(inv.Streams, stacks, f.app); err != nil {
 		return err
 	}
 	if f.Images {
@@ -95,14 +95,14 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 	}
 	switch {
 	case f.JSON:
-		return views.WriteJSON(inv.streams.Out, synthDocument{asm.Dir, stackEntries(stacks)})
+		return views.WriteJSON(inv.Streams.Out, synthDocument{asm.Dir, stackEntries(stacks)})
 	case f.Quiet:
 		return nil
 	case len(stacks) == 1 && (len(args) == 1 || len(asm.Stacks) == 1):
-		return views.WriteStored(inv.streams.Out, stacks[0].Template)
+		return views.WriteStored(inv.Streams.Out, stacks[0].Template)
 	}
-	inv.streams.StackTable(stackEntries(stacks))
-	inv.streams.Notice("The cloud assembly is in %s.", asm.Dir)
+	inv.Streams.StackTable(stackEntries(stacks))
+	inv.Streams.Notice("The cloud assembly is in %s.", asm.Dir)
 	return nil
 }
 
@@ -112,12 +112,12 @@ func includeSettings(ctx context.Context, inv *invocation, asm *assembly.Assembl
 	if err != nil {
 		return err
 	}
-	return appsettings.Write(asm, settings, gitCommit(ctx), pipeline.SourceURL(inv.getenv))
+	return appsettings.Write(asm, settings, gitCommit(ctx), pipeline.SourceURL(inv.Getenv))
 }
 
 // includeImages builds the stacks' container images and command-generated file assets, and adds them to the assembly.
 func includeImages(ctx context.Context, inv *invocation, asm *assembly.Assembly, stacks []*assembly.Stack) error {
-	builder := &image.Builder{Command: inv.getenv(imageBuilder)}
+	builder := &image.Builder{Command: inv.Getenv(imageBuilder)}
 	images := map[string]*image.Image{}
 	defer func() {
 		for _, i := range images {
@@ -134,7 +134,7 @@ func includeImages(ctx context.Context, inv *invocation, asm *assembly.Assembly,
 			if a.Kind != assembly.AssetImage || images[a.ID] != nil {
 				continue
 			}
-			inv.streams.Working("Building " + cmp.Or(a.DisplayName, a.ID))
+			inv.Streams.Working("Building " + cmp.Or(a.DisplayName, a.ID))
 			i, err := builder.Image(ctx, a)
 			if err != nil {
 				return diag.From(err).InStack(s.Name)

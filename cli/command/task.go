@@ -90,13 +90,13 @@ func runTask[R any](ctx context.Context, b *backend, t taskCall) (taskOutcome[R]
 		t.options.Tags = merged(t.options.Tags, b.settings.tags)
 	}
 	t.options.Task = &request.Task{Input: asked, Templates: t.asm != nil, DryRun: t.dryRun, Seen: t.seen}
-	if t.options.StateFormat, err = state.ParseFormat(b.getenv(state.FormatVariable)); err != nil {
+	if t.options.StateFormat, err = state.ParseFormat(b.Getenv(state.FormatVariable)); err != nil {
 		return out, err
 	}
-	b.streams.Working("Working on " + subject(t.stacks))
+	b.Streams.Working("Working on " + subject(t.stacks))
 	runID, err := b.plane.Submit(ctx, t.asm, t.stacks, run.Submission{
 		Command: t.command, Options: t.options, Parameters: t.parameters, ReadOnly: !t.changes,
-		Caller: caller(b.getenv), SourceURL: pipeline.SourceURL(b.getenv),
+		Caller: caller(b.Getenv), SourceURL: pipeline.SourceURL(b.Getenv),
 	})
 	if err != nil {
 		return out, err
@@ -125,10 +125,10 @@ func (b *backend) awaitOrCancel(ctx context.Context, runID string) (runlog.Heade
 	done := make(chan struct{})
 	var listening sync.WaitGroup
 	listening.Go(func() {
-		b.cancelOnInterrupt(ctx, runID, done, func(text string) { b.streams.Notice("%s", text) }, leave)
+		b.cancelOnInterrupt(ctx, runID, done, func(text string) { b.Streams.Notice("%s", text) }, leave)
 	})
 	if b.plane.Capabilities().Queries != nil {
-		listening.Go(func() { noticeApproval(ctx, b.streams, b.plane.Log(), runID, done) })
+		listening.Go(func() { noticeApproval(ctx, b.Streams, b.plane.Log(), runID, done) })
 	}
 	defer listening.Wait()
 	defer close(done)
@@ -149,7 +149,7 @@ func (o taskOutcome[R]) end(streams *views.Streams, asJSON bool) error {
 		}
 	}
 	if o.interrupted {
-		return exitError{exitInterrupted}
+		return exitError{ExitInterrupted}
 	}
 	return exitAfter(o.Header.Result, o.Header.Diagnostics)
 }
@@ -167,14 +167,14 @@ func changeState[R any](ctx context.Context, b *backend, t taskCall, f taskFlags
 	if err != nil {
 		return err
 	}
-	w := b.streams.Out
+	w := b.Streams.Out
 	if f.JSON {
-		w = b.streams.Err
+		w = b.Streams.Err
 	}
 	anything := out.Report != nil && show(w, *out.Report)
 	if anything && !f.Yes && !f.DryRun && !out.interrupted && out.Header.Result != runlog.ResultFailed {
-		b.streams.Diagnostics(out.Header.Diagnostics)
-		if err := confirm(ctx, b.streams, question); err != nil {
+		b.Streams.Diagnostics(out.Header.Diagnostics)
+		if err := confirm(ctx, b.Streams, question); err != nil {
 			return err
 		}
 		t.dryRun = false
@@ -185,14 +185,14 @@ func changeState[R any](ctx context.Context, b *backend, t taskCall, f taskFlags
 	}
 	switch {
 	case anything && out.dryRun:
-		b.streams.Notice("Nothing was changed.")
+		b.Streams.Notice("Nothing was changed.")
 	case anything && out.Header.Result == runlog.ResultSucceeded:
-		b.streams.Notice("Done in run %s.", out.Header.RunID)
+		b.Streams.Notice("Done in run %s.", out.Header.RunID)
 		if t.outcome != "" {
-			b.streams.Notice("%s", t.outcome)
+			b.Streams.Notice("%s", t.outcome)
 		}
 	}
-	return out.end(b.streams, f.JSON)
+	return out.end(b.Streams, f.JSON)
 }
 
 // confirm asks a question, and returns an error unless the answer is yes.

@@ -56,8 +56,8 @@ func newVersion(inv *invocation) *cobra.Command {
 
 func runVersion(inv *invocation) error {
 	if inv.json {
-		return views.WriteJSON(inv.streams.Out, versionOf(built.Read()))
+		return views.WriteJSON(inv.Streams.Out, versionOf(built.Read()))
 	}
-	inv.streams.Text("%s", versionLine(built.Read()))
+	inv.Streams.Text("%s", versionLine(built.Read()))
 	return nil
 }

@@ -101,7 +101,7 @@ type watching struct {
 
 // round synthesizes and deploys. It reports a failure, and returns an error only if the watch has to end.
 func (w *watching) round(ctx context.Context, cause watchloop.Cause) error {
-	streams := w.inv.streams
+	streams := w.inv.Streams
 	if cause.Path != "" {
 		w.inv.waited.restart()
 		if cause.Further {
@@ -149,13 +149,13 @@ func (w *watching) synthesized(ctx context.Context, c *change) (bool, error) {
 	}
 
 	if verdict.SpoiledBy != "" {
-		w.inv.streams.Notice("Nothing is deployed yet, because %s has changed while the app was staging its assets.", verdict.SpoiledBy)
+		w.inv.Streams.Notice("Nothing is deployed yet, because %s has changed while the app was staging its assets.", verdict.SpoiledBy)
 		return false, nil
 	}
 
 	w.staging.Keep()
 	if !verdict.Deploy {
-		w.inv.streams.Notice("The result is the same, so it is not deployed again.")
+		w.inv.Streams.Notice("The result is the same, so it is not deployed again.")
 	}
 	return verdict.Deploy, nil
 }
@@ -163,14 +163,14 @@ func (w *watching) synthesized(ctx context.Context, c *change) (bool, error) {
 // idle shows the logs until the returned function is called.
 func (w *watching) idle(ctx context.Context, wait watchloop.Wait) (done func()) {
 	if wait.Unsettled != "" {
-		w.inv.streams.Notice("The deployed code may be old: files have changed during %d syntheses in a row, most recently %s. "+
+		w.inv.Streams.Notice("The deployed code may be old: files have changed during %d syntheses in a row, most recently %s. "+
 			`Change a file to deploy again. If the app writes that file, add it to "watch.exclude" in cdk.json, and restart the watch.`,
 			watchloop.MaxFurtherRounds+1, wait.Unsettled)
 	}
 	if wait.Failed {
-		w.inv.streams.Notice("Save a file to try again.")
+		w.inv.Streams.Notice("Save a file to try again.")
 	}
-	w.inv.streams.Notice("%s", w.waiting)
+	w.inv.Streams.Notice("%s", w.waiting)
 	w.waiting = "Waiting for a change."
 	return w.logs.show(ctx)
 }
@@ -197,7 +197,7 @@ func (c *change) digest() string {
 
 // ask asks for the approval of a plan. In a watch, a save withdraws the question.
 func (c *change) ask(ctx context.Context, question string, p planned) (bool, error) {
-	ask := func(ctx context.Context) (bool, error) { return c.streams.Approve(ctx, question, p.views) }
+	ask := func(ctx context.Context) (bool, error) { return c.Streams.Approve(ctx, question, p.views) }
 	if c.watch == nil {
 		return ask(ctx)
 	}

@@ -30,9 +30,9 @@ type watchedLogs struct {
 }
 
 func newWatchedLogs(inv *invocation) *watchedLogs {
-	streams := inv.streams
+	streams := inv.Streams
 	return &watchedLogs{inv: inv, refused: map[addrs.StackRef]bool{}, sources: map[addrs.StackRef][]functionlogs.Source{}, tail: functionlogs.Tail{
-		Clock: inv.clock,
+		Clock: inv.Clock,
 		Show: func(l functionlogs.Line) error {
 			streams.LogEvent(l.Label, l.Time, l.Message)
 			return nil
@@ -65,13 +65,13 @@ func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly
 			return
 		case codes.InError(err, codes.NotAdmitted):
 			l.refused[ref] = true
-			b.streams.Diagnostics(diag.Diagnostics{{
+			b.Streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "log_group_unchecked", Stack: s.Name, Summary: "the stack's logs are not shown",
 				Detail: `your admission rule does not allow the command "state-pull", which finds the log groups`,
 				Next:   "Ask the control plane's administrator for it. The watch goes on, and --no-logs turns the logs off.",
 			}})
 		case err != nil:
-			b.streams.Diagnostics(diag.Diagnostics{{
+			b.Streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "log_group_unchecked", Stack: s.Name, Summary: "the stack's log groups are not known", Detail: err.Error(),
 				Next: "The watch goes on, and looks for them again after the next deploy.",
 			}})
@@ -94,7 +94,7 @@ func (l *watchedLogs) open(ctx context.Context, b *backend) bool {
 	}
 	var err error
 	if l.readers, err = openLogs(ctx, l.inv, b); err != nil && ctx.Err() == nil {
-		b.streams.Diagnostics(diag.Diagnostics{{
+		b.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "logs_unreadable", Summary: "the logs can't be read", Detail: err.Error(),
 			Next: "The watch goes on, and tries again after the next deploy.",
 		}})
@@ -117,7 +117,7 @@ func (l *watchedLogs) show(ctx context.Context) (stop func()) {
 			d := ended.LoginProblem()
 			d.Severity = diag.Warning
 			d.Next += " The watch goes on, and shows the logs again after the next deploy."
-			l.inv.streams.Diagnostics(diag.Diagnostics{d})
+			l.inv.Streams.Diagnostics(diag.Diagnostics{d})
 		}
 	})
 	return func() {

@@ -9,11 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -37,24 +37,6 @@ func (p loggingPlane) Capabilities() plane.Capabilities {
 		}
 	}
 	return can
-}
-
-// stopAt collects a command's output, and stops the command when the output contains a given string.
-type stopAt struct {
-	mu   sync.Mutex
-	text strings.Builder
-	want string
-	stop func()
-}
-
-func (s *stopAt) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.text.Write(p)
-	if strings.Contains(s.text.String(), s.want) {
-		s.stop()
-	}
-	return len(p), nil
 }
 
 func TestWatchShowsTheLogsOfItsFunctions(t *testing.T) {
@@ -81,19 +63,19 @@ func TestWatchShowsTheLogsOfItsFunctions(t *testing.T) {
 	} {
 		ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 		var out bytes.Buffer
-		errs, readers := &stopAt{want: c.want, stop: stop}, 0
-		env := &environment{
-			streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: errs}},
-			getenv:  func(string) string { return "" }, clock: clock.Real{},
-			open: func(ctx context.Context, g globalFlags) (plane.Plane, error) {
-				p, err := openPlane(ctx, g)
+		errs, readers := &clitest.StopAt{Want: c.want, Stop: stop}, 0
+		env := &Environment{
+			Streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: errs}},
+			Getenv:  func(string) string { return "" }, Clock: clock.Real{},
+			Open: func(ctx context.Context, g GlobalFlags) (plane.Plane, error) {
+				p, err := OpenPlane(ctx, g)
 				return loggingPlane{p, &readers}, err
 			},
 		}
-		execute(ctx, env, []string{"watch", "--app", app, "--local", "--local-dir", t.TempDir(), "--json", c.flag})
+		Run(ctx, env, []string{"watch", "--app", app, "--local", "--local-dir", t.TempDir(), "--json", c.flag})
 		stop()
-		if !strings.Contains(errs.text.String(), c.want) || readers != c.readers {
-			t.Errorf("%s: %d readers, and %q is expected in:\n%s", c.flag, readers, c.want, errs.text.String())
+		if !strings.Contains(errs.Text.String(), c.want) || readers != c.readers {
+			t.Errorf("%s: %d readers, and %q is expected in:\n%s", c.flag, readers, c.want, errs.Text.String())
 		}
 		for documents := json.NewDecoder(&out); ; {
 			var doc views.ResultDocument
@@ -114,7 +96,7 @@ func (endedLogin) LoginProblem() diag.Diagnostic {
 
 func TestAnIdleWatchOutlastsItsLogin(t *testing.T) {
 	var errs bytes.Buffer
-	inv := newInvocation(&environment{streams: &views.Streams{Err: views.Stream{Writer: &errs}}, clock: clock.Real{}})
+	inv := newInvocation(&Environment{Streams: &views.Streams{Err: views.Stream{Writer: &errs}}, Clock: clock.Real{}})
 	inv.global.login.end = func(err error) { t.Errorf("the watch has ended: %v", err) }
 	polled := make(chan struct{})
 	read := func(context.Context, string, time.Time) ([]functionlogs.Event, bool, error) {

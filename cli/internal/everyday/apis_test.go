@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/examples/gen"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
@@ -89,10 +90,11 @@ func (a *account) fromAfar(arguments ...string) (took time.Duration, conflicts [
 			Transport: &http.Transport{DisableKeepAlives: true},
 		})}
 		getenv := func(string) string { return "" }
-		open := func(ctx context.Context) (plane.Plane, error) {
+		open := func(ctx context.Context, _ command.GlobalFlags) (plane.Plane, error) {
 			return direct.Open(ctx, direct.Options{Config: cfg, Dir: a.dir})
 		}
-		code := command.Run(context.Background(), views.NewStreams(output, output, output, getenv), getenv, open, arguments...)
+		env := &command.Environment{Streams: views.NewStreams(output, output, output, getenv), Getenv: getenv, Clock: clock.Real{}, Open: open}
+		code := command.Run(context.Background(), env, arguments)
 		took = time.Since(start)
 		conflicts = parents.Conflicts()
 		time.Sleep(time.Minute) // let the requests in the background end

@@ -49,7 +49,7 @@ func (r *Reader) unpackAssembly(contextFlags, dir string) {
 		err = errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, txtar.Format(archive), 0o600))
 	}
 	if err != nil {
-		r.t.Fatalf("%v\nIf the app has changed, delete %s/*.txtar, run `npm ci` in %s, and run `SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TheGuides`.",
+		r.t.Fatalf("%v\nIf the app has changed, delete %s/*.txtar, run `npm ci` in %s, and run `SLIPWAY_TEST_UPDATE=1 go test ./cli/e2e -run TheGuides`.",
 			err, assemblies, exampleApp)
 	}
 	for _, f := range archive.Files {

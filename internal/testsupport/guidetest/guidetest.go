@@ -1,5 +1,5 @@
 // Package guidetest follows the guides of the manual from top to bottom, as a reader does, in a fresh copy of examples/orders.
-// The tests of cli/command run the steps that use the sandbox, and those of internal/emulators/endtoend run the steps that need AWS.
+// The tests of cli/e2e run the steps that use the sandbox, and those of internal/emulators/endtoend run the steps that need AWS.
 //
 //   - A console block runs against the sandbox if its first command has --local or is a sandbox command. Otherwise it runs against AWS.
 //     Every line that the block shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/schedule"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	directmode "github.com/slipway-cdk/slipway/pkg/mode/direct"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
@@ -59,13 +60,14 @@ func (w *world) deploy(s scenario) (deployed, error) {
 		args = append(args, "--direct")
 	}
 	getenv := func(string) string { return "" }
-	open := func(ctx context.Context) (plane.Plane, error) {
+	open := func(ctx context.Context, _ command.GlobalFlags) (plane.Plane, error) {
 		return w.open(ctx, network{cloud: w.cloud, trace: w.trace, actor: caller, distance: w.distance})
 	}
+	env := &command.Environment{Streams: views.NewStreams(output, output, output, getenv), Getenv: getenv, Clock: clock.Real{}, Open: open}
 
 	d := deployed{began: time.Now()}
 	before := cputime.Used()
-	code := command.Run(ctx, views.NewStreams(output, output, output, getenv), getenv, open, args...)
+	code := command.Run(ctx, env, args)
 	d.ended = time.Now()
 	w.trace.add(span{start: d.began, actor: caller, kind: spanCommand, what: fmt.Sprint("exit code ", code)})
 	time.Sleep(pause)

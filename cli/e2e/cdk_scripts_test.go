@@ -1,0 +1,37 @@
+package e2e
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/command"
+)
+
+func TestTheLinesOfScriptsForCDK(t *testing.T) {
+	w := newGroupWorld(t)
+	w.synth("Shop", `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`)
+	app := " --app " + w.app
+
+	w.expect(command.ExitDone, "synth --all --require-approval never"+app, "AWS::SQS::Queue")
+	w.expect(command.ExitDone, "list --all"+app, "Shop")
+	w.expect(command.ExitDone, "diff --require-approval=never", "1 to create")
+	w.expect(command.ExitFailed, "deploy", "pass --require-approval stateful")
+	w.expect(command.ExitFailed, "deploy --require-approval any-change", "!--require-approval stateful")
+	w.expect(command.ExitDone, "deploy --require-approval stateful --concurrency 3", "--concurrency 3 lowers")
+	w.expect(command.ExitFailed, "destroy --require-approval never"+app, "approval is needed", "!--require-approval stateful")
+	w.wantStacks("Shop")
+
+	w.synth("Shop", `{"Resources": {"News": {"Type": "AWS::SNS::Topic"}}}`)
+	w.expect(command.ExitFailed, "deploy", "approval is needed", "!pass --require-approval stateful")
+}
+
+func TestDriftWithoutANameChecksTheStacksOfTheApp(t *testing.T) {
+	w := newStagedWorld(t)
+	w.expect(command.ExitDone, "destroy Prod/Api --yes --app "+w.app)
+	w.synth("Other", `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`)
+	w.expect(command.ExitDone, "deploy Other --yes")
+	w.synthStages("Jobs", 30)
+
+	w.expect(command.ExitDone, "drift --fail", "Dev-Api", "Dev-Data", "Prod-Data", "this app does not deploy: "+atHome+"Other")
+	w.expect(command.ExitFailed, "drift --revert --yes", "Name the stacks or their Stage")
+	w.expect(command.ExitFailed, "drift --revert --yes --app "+w.app, "none was named")
+}
