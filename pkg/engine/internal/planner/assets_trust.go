@@ -54,6 +54,10 @@ func (c *planning) checkPublishersAgain(ctx context.Context) (diag.Diagnostics, 
 	if c.Publishers == nil || c.req.Cleanup {
 		return nil, nil
 	}
+	if c.plan == nil { // The stack has errors, which end its run.
+		return nil, nil
+	}
+
 	own := assettrust.Case{Stack: c.stack, Plans: []plan.StackView{c.plan.View}, InUse: c.assetsInUse(ctx, c.stack)}
 	own.MovedFrom = c.assetsMovedIn(ctx, c.stack)
 	if c.plan.Idle() {
