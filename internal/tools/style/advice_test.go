@@ -37,7 +37,7 @@ func textOf(e ast.Expr) string {
 		text, _ := strconv.Unquote(e.Value) // Another literal has no text.
 		return formatVerb.ReplaceAllString(text, pasted)
 	case *ast.CallExpr:
-		if types.ExprString(e.Fun) == "addrs.InCommand" {
+		if name := types.ExprString(e.Fun); name == "addrs.InCommand" || name == "InCommand" {
 			return address
 		}
 	}

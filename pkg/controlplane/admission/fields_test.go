@@ -88,7 +88,7 @@ var harmlessFields = map[string]string{
 		stackview.Query: subject stacks runs`,
 	"it selects among run headers, which all callers may read": `admission.Submission: search
 		audit.Filter: runId since until by approvedBy role commit assembly option stack except limit
-		runlog.StackRef: account region name`,
+		addrs.StackRef: account region name`,
 	"its own fields are accounted for": `admission.Submission: options
 		admission.Options: options
 		request.Task: input templates`,

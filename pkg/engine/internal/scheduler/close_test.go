@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -19,7 +19,7 @@ func TestCountsAddUp(t *testing.T) {
 		t.Errorf("the sum is %+v, want %+v", got, times(3))
 	}
 	var c runlog.Counts
-	count(&c, runlog.Op{Action: string(plan.ActionUpdate), Reason: workingstate.ReasonUnchanged})
+	count(&c, runlog.Op{Action: string(plan.ActionUpdate), Code: codes.Unchanged})
 	if c != (runlog.Counts{Unchanged: 1}) {
 		t.Errorf("an update that has changed nothing: %+v", c)
 	}

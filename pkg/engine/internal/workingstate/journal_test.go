@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -78,7 +79,7 @@ func TestTheOutcomeOfAnOperationForARollback(t *testing.T) {
 		return runlog.Op{Status: status, Action: string(action), Stage: stage, Error: &runlog.OpError{Kind: provider.KindFailed}}
 	}
 	unchanged := op(runlog.OpSucceeded, plan.ActionUpdate, "")
-	unchanged.Reason = ReasonUnchanged
+	unchanged.Code = codes.Unchanged
 	stateful := op(runlog.OpSucceeded, plan.ActionReplace, "")
 	stateful.Before = []byte(`{"physicalId":"b","resourceType":"AWS::S3::Bucket","properties":{}}`)
 	for _, c := range []struct {
