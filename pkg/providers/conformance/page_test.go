@@ -147,7 +147,7 @@ Every provider also obeys [the laws](../../../../docs/maintainers/provider-laws.
 
 No SDK provider has run on AWS. The evidence of a type says what was compared with an outside source, and links to that source. That is often
 a single error code, and says nothing about the rest of the provider. The permissions of each type's handler are also
-[compared with the provider's calls](../../../schema/permissions/handlers_test.go).
+[compared with the provider's calls](../../../resource/schema/permissions/handlers_test.go).
 
 | Evidence | Meaning | Types with nothing stronger |
 |---|---|---|
