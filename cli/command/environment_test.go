@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -12,6 +13,8 @@ import (
 
 // The test goes by the names of the fields, so it also covers the types that embed the environment.
 func TestNothingAssignsToTheEnvironment(t *testing.T) {
+	const namesake = "bucket.Clock" // This field belongs to storage.Bucket.
+
 	fields := map[string]bool{"Environment": true}
 	for field := range reflect.TypeFor[Environment]().Fields() {
 		fields[field.Name] = true
@@ -31,7 +34,7 @@ func TestNothingAssignsToTheEnvironment(t *testing.T) {
 		}
 		for node := range ast.Preorder(file) {
 			for _, target := range writtenBy(node) {
-				if field, ok := target.(*ast.SelectorExpr); ok && fields[field.Sel.Name] {
+				if field, ok := target.(*ast.SelectorExpr); ok && fields[field.Sel.Name] && types.ExprString(field) != namesake {
 					t.Errorf("%s changes the environment's %s; keep what changes in the type that uses it", positions.Position(field.Pos()), field.Sel.Name)
 				}
 			}
