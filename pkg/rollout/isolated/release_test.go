@@ -66,9 +66,7 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 				}
 			}
 			err := isolated.Run(t.Context(), job, rollout.Replay(nil), func(string) {})
-			// Only the rollouts to the environments "trial" and "vault" have run to their end. A revert has recorded no calls.
-			ended := strings.Contains(string(objects[key]), `"trial"`) || strings.Contains(string(objects[key]), `"vault"`)
-			if ended && len(job.Recorded) > 0 {
+			if hasEnded(objects[key], job.Recorded) && len(job.Recorded) > 0 { // A revert has recorded no calls.
 				must(t, err)
 			} else if waiting, ok := errors.AsType[*rollout.Waiting](err); !ok || waiting.Call.Seq != len(job.Recorded) {
 				t.Errorf("the replay of %s ends with %v, want it to wait at call %d", key, err, len(job.Recorded))
@@ -79,6 +77,13 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 			t.Errorf("the data of release %s has no recorded calls", version)
 		}
 	}
+}
+
+// hasEnded reports whether the generator has let a rollout run to its end. It does so for three environments, and a rejection ends one too.
+func hasEnded(order []byte, calls []rollout.Record) bool {
+	hasEnvironment := func(name string) bool { return strings.Contains(string(order), `"`+name+`"`) }
+	isRejection := func(call rollout.Record) bool { return strings.Contains(string(call.Result), `"reject"`) }
+	return slices.ContainsFunc([]string{"trial", "vault", "race"}, hasEnvironment) || slices.ContainsFunc(calls, isRejection)
 }
 
 // hasProgram reports whether the program with the given name is the one that started a rollout. The current program has no name.

@@ -158,7 +158,7 @@ var actionsLine = regexp.MustCompile(`^(AWS::\w+::\w+|  [+\w/]+:( ~?[a-z0-9-]+:\
 func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 	var types []string
 	for dir, prefix := range services {
-		files, err := filepath.Glob("../../provider/" + dir + "/*.go")
+		files, err := filepath.Glob("../../../providers/sdk/" + dir + "/*.go")
 		if err != nil || len(files) == 0 {
 			t.Fatalf("package %s has no source here: %v", dir, err)
 		}
