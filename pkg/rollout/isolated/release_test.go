@@ -2,6 +2,7 @@ package isolated_test
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path"
@@ -82,7 +83,7 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 // hasEnded reports whether the generator has let a rollout run to its end. It does so for three environments, and a rejection ends one too.
 func hasEnded(order []byte, calls []rollout.Record) bool {
 	hasEnvironment := func(name string) bool { return strings.Contains(string(order), `"`+name+`"`) }
-	isRejection := func(call rollout.Record) bool { return strings.Contains(string(call.Result), `"reject"`) }
+	isRejection := func(call rollout.Record) bool { return strings.Contains(fmt.Sprint(call.Answer), "result:reject") }
 	return slices.ContainsFunc([]string{"trial", "vault", "race"}, hasEnvironment) || slices.ContainsFunc(calls, isRejection)
 }
 
