@@ -23,4 +23,3 @@ func (a StateAddress) Named(name string) StateAddress {
 	a.Name = name
 	return a
 }
-

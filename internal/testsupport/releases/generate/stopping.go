@@ -58,23 +58,23 @@ func stop(cmd *exec.Cmd, signal os.Signal) {
 
 // leaveUnfinished leaves a stream whose update to three shards is unfinished, and a group that was updated under an UpdatePolicy.
 func (u *user) leaveUnfinished() {
-	write := func(maxSize, shards, more string) {
+	write := func(maxSize, shards string) {
 		u.writeStack("unfinished", `"Stream": `+stream("unfinished", `"ShardCount": `+shards)+`,
 			"Group": {"Type": "AWS::AutoScaling::AutoScalingGroup", "UpdatePolicy": {"AutoScalingRollingUpdate": {"MaxBatchSize": 2}},
-				"Properties": {"MinSize": "0", "MaxSize": "`+maxSize+`", "AvailabilityZones": ["us-east-1a"], "LaunchConfigurationName": "launch"}}`+more)
+				"Properties": {"MinSize": "0", "MaxSize": "`+maxSize+`", "AvailabilityZones": ["us-east-1a"], "LaunchConfigurationName": "launch"}}`)
 	}
 	const deploy = "deploy --app apps/unfinished --yes --disable-validation"
-	write("1", "1", "")
+	write("1", "1")
 	u.run(deploy)
-	write("2", "1", "")
+	write("2", "1")
 	u.run(deploy)
 
 	// The next deploy stops the run of a killed one, and takes over its wait.
-	write("2", "2", "")
+	write("2", "2")
 	stop(u.beginSlowDeploy("unfinished", "Stream"), os.Kill)
 	u.run(deploy)
 
-	write("2", "3", "")
+	write("2", "3")
 	stop(u.beginSlowDeploy("unfinished", "Stream"), os.Interrupt)
 }
 
