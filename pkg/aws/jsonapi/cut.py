@@ -18,7 +18,7 @@ Doc = dict[str, Any]
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-CENSUS = "".join(file.read_text("utf-8") for file in (ROOT / "pkg" / "provider" / "conformance").glob("census_*_test.go"))
+CENSUS = "".join(file.read_text("utf-8") for file in (ROOT / "pkg" / "providers" / "conformance").glob("census_*_test.go"))
 NUMBERS = {"integer", "long", "float", "double"}
 
 
