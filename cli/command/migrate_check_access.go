@@ -51,7 +51,7 @@ func checkStacks(ctx context.Context, streams *views.Streams, g GlobalFlags, pat
 	}
 
 	for _, place := range slices.SortedFunc(maps.Keys(places), stackgroup.Compare) {
-		in := request.Stack{StackRef: place, CDKStorage: g.CDKStorage}
+		in := request.Stack{StackRef: place, StackSubmitted: request.StackSubmitted{CDKStorage: g.CDKStorage}}
 		if in.Role, err = roleOfCheck(ctx, streams, clients, in, places[place][0]); err != nil {
 			return nil, nil, err
 		}

@@ -59,8 +59,9 @@ func (s site) Request(ctx context.Context, _ *rollouts.Order, work durable.Work,
 func (s site) request(ctx context.Context, app []*stack, work durable.Work, runID string) (request.Request, error) {
 	w := s.pl.w
 	req := request.Request{
-		Version: request.Version, RunID: runID, Command: work.Command, Of: work.Of, Caller: work.Caller, Region: region, Options: work.Options,
-		CreatedAt: s.p.Now(), Audit: &runlog.Audit{},
+		Version: request.Version, RunID: runID, Command: work.Command, Of: work.Of, Options: work.Options,
+		Submitted: request.Submitted{Caller: work.Caller, Region: region, CreatedAt: s.p.Now()},
+		Audit:     &runlog.Audit{},
 	}
 	for _, t := range work.Targets {
 		of := app[slices.IndexFunc(app, func(s *stack) bool { return s.name == t.Stack.ID })]
@@ -69,7 +70,8 @@ func (s site) request(ctx context.Context, app []*stack, work durable.Work, runI
 			return req, err
 		}
 		req.Stacks = append(req.Stacks, request.Stack{
-			StackRef: t.Place, DisplayName: of.name, TemplateKey: key, Nested: w.nestedTemplates(of), DependsOn: of.dependsOn,
+			StackRef: t.Place, DisplayName: of.name, DependsOn: of.dependsOn,
+			StackSubmitted: request.StackSubmitted{TemplateKey: key, Nested: w.nestedTemplates(of)},
 		})
 	}
 	if s.pl.local {

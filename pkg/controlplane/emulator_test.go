@@ -131,8 +131,9 @@ func (tr *planeFixture) run(t *testing.T, command runlog.Command, template strin
 		}
 	}
 	h, err := e.Submit(ctx, request.Request{
-		Version: request.Version, RunID: run.NewRunID(now), Command: command, Caller: "me@host", Region: fixtureRegion,
-		Stacks: []request.Stack{stack}, CreatedAt: now,
+		Version: request.Version, RunID: run.NewRunID(now), Command: command,
+		Submitted: request.Submitted{Caller: "me@host", Region: fixtureRegion, CreatedAt: now},
+		Stacks:    []request.Stack{stack},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -245,8 +245,9 @@ func (w *world) deadRuns(i int) {
 	for range 2 {
 		now := time.Now().UTC()
 		h, err := planner.Submit(w.Context(), request.Request{
-			Version: request.Version, RunID: run.NewRunID(now), Command: runlog.CommandDeploy, Caller: "me@host", Region: region, CreatedAt: now,
-			Stacks: []request.Stack{stack},
+			Version: request.Version, RunID: run.NewRunID(now), Command: runlog.CommandDeploy,
+			Submitted: request.Submitted{Caller: "me@host", Region: region, CreatedAt: now},
+			Stacks:    []request.Stack{stack},
 		})
 		w.must(err)
 		id = w.abandonRun(h.RunID)

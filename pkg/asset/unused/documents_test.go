@@ -15,7 +15,7 @@ func TestTheRequestOfASavedPlanNamesItsStacksAndItsTime(t *testing.T) {
 	body, err := json.Marshal(request.Request{
 		Stacks:    []request.Stack{{StackRef: web, AccountPrefix: true}},
 		Options:   request.Options{Outline: true},
-		CreatedAt: now,
+		Submitted: request.Submitted{CreatedAt: now},
 	})
 	if err != nil {
 		t.Fatal(err)

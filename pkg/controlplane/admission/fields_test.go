@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
-	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -142,15 +141,21 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 }
 
 func TestEachGuardedOptionIsRefusedUnlessARuleNamesIt(t *testing.T) {
-	for option := range option.Guarded(request.Options{}) {
-		value := cmp.Or(map[string]string{"recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}[option], "true")
+	values := map[string]string{"recreate": `["A"]`, "recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}
+	for _, o := range option.Table {
+		if o.Guard == "" {
+			continue
+		}
+
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: addrs.StackRef{Name: "web"}}
-		if err := decodeStrict([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {
+		if err := decodeStrict([]byte(`{"`+o.Key+`": `+cmp.Or(values[o.Key], "true")+`}`), &ask.Options); err != nil {
 			t.Fatal(err)
 		}
-		p := Policy{Rules: []Rule{{Principals: []string{"*"}, Stacks: []string{"*"}}, {Principals: []string{"*"}, Stacks: []string{"*"}, Options: []string{option}}}}
-		if got, want := p.Explain(ask), []string{"it does not allow the option " + option, ""}; !slices.Equal(got, want) {
-			t.Errorf("the rules say %q, want %q", got, want)
+
+		all := []string{"*"}
+		p := Policy{Rules: []Rule{{Principals: all, Stacks: all}, {Principals: all, Stacks: all, Options: []string{o.Guard}}}}
+		if got, want := p.Explain(ask), []string{"it does not allow the option " + o.Guard, ""}; !slices.Equal(got, want) {
+			t.Errorf("%s: the rules say %q, want %q", o.Key, got, want)
 		}
 	}
 }

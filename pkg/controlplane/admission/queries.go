@@ -58,7 +58,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	if err != nil {
 		return "", fmt.Errorf("encoding the response of run %s: %w", runID, err)
 	}
-	return changed, d.Reports.Finished(ctx, request.Request{RunID: runID, From: ref.Key}, request.TaskReport{Body: body})
+	return changed, d.Reports.Finished(ctx, request.Request{RunID: runID, Admitted: request.Admitted{From: ref.Key}}, request.TaskReport{Body: body})
 }
 
 // query reads the admission policy and the caller's uploaded request. It serves the commands that deploy nothing, such as cancel.

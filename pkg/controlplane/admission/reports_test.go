@@ -23,7 +23,7 @@ func (l *lastReport) PutObject(_ context.Context, in *sdk.PutObjectInput, _ ...f
 func TestTheReportOfAPlanHasTheNamesOfItsSecurityGroups(t *testing.T) {
 	written := &lastReport{}
 	plans := []plan.StackView{{Stack: "Data"}, {Stack: "Web", SecurityGroups: map[string]string{"sg-1": "Bastion/Admin"}}}
-	req := request.Request{RunID: "1", From: layout.UploadsPrefix + "caller/request.json"}
+	req := request.Request{RunID: "1", Admitted: request.Admitted{From: layout.UploadsPrefix + "caller/request.json"}}
 	if err := (&Reports{API: written}).Planned(t.Context(), req, plans); err != nil {
 		t.Fatal(err)
 	}

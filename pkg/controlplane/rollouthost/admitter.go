@@ -114,7 +114,9 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 	if err != nil {
 		return err
 	}
-	return d.Admission.Reports.Finished(ctx, request.Request{RunID: strings.TrimSuffix(path.Base(key), ".json"), From: key}, request.TaskReport{Body: body})
+
+	req := request.Request{RunID: strings.TrimSuffix(path.Base(key), ".json"), Admitted: request.Admitted{From: key}}
+	return d.Admission.Reports.Finished(ctx, req, request.TaskReport{Body: body})
 }
 
 func unreadable(why string) error {

@@ -182,8 +182,8 @@ func start(ctx context.Context, e *run.Engine, stack request.Stack, hour time.Ti
 	// number of milliseconds is therefore added to the timestamp.
 	id := state.DeploymentRunID(hour.Add(time.Duration(binary.BigEndian.Uint16(sum[4:]))*time.Millisecond), binary.BigEndian.Uint32(sum[:]))
 	h, err := e.Submit(ctx, request.Request{
-		Version: request.Version, RunID: id, Command: tasks.Drift, Caller: run.Schedule, Region: stack.Region, Stacks: []request.Stack{stack},
-		CreatedAt: e.Clock.Now().UTC(),
+		Version: request.Version, RunID: id, Command: tasks.Drift, Stacks: []request.Stack{stack},
+		Submitted: request.Submitted{Caller: run.Schedule, Region: stack.Region, CreatedAt: e.Clock.Now().UTC()},
 		Audit:     &runlog.Audit{Principal: run.Schedule, Stacks: []runlog.AuditedStack{{StackRef: stack.StackRef, Role: cmp.Or(stack.Role, &acting.Role{}).ARN}}},
 	})
 	if err != nil || h.Status != runlog.StatusNew {

@@ -151,8 +151,9 @@ func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error)
 		return "", p.index().Forget(ctx, g)
 	}
 	req := request.Request{
-		Version: request.Version, RunID: g.Cleanup.RunID, Command: runlog.CommandDestroy, Caller: run.Schedule, Region: members[0].Region,
-		CreatedAt: g.Cleanup.Started, Audit: &runlog.Audit{Principal: run.Schedule, Name: "expiry of preview " + g.Name},
+		Version: request.Version, RunID: g.Cleanup.RunID, Command: runlog.CommandDestroy,
+		Submitted: request.Submitted{Caller: run.Schedule, Region: members[0].Region, CreatedAt: g.Cleanup.Started},
+		Audit:     &runlog.Audit{Principal: run.Schedule, Name: "expiry of preview " + g.Name},
 		Options: request.Options{
 			Group:    stackgroup.Spec{Name: g.Name, Preview: true, IfExpired: true},
 			Policies: policy.Plans, CloudControl: policy.CloudControl, CloudFormation: policy.CloudFormation, MoreSmallStacks: true,

@@ -65,6 +65,19 @@ func (m Moves) Denial(source, target addrs.StackRef) *diag.Diagnostic {
 	return cmp.Or(m.RightsFor(source).Denied, m.RightsFor(target).Denied)
 }
 
+// DemandMoveApprovals gives the moving stacks the approvals that admission has demanded for a move. They apply to every plan. Admission
+// can't set them itself, because only the deployment finds out which moves are due.
+func (r *Request) DemandMoveApprovals(moving map[addrs.StackRef]bool) {
+	for _, stacks := range [][]Stack{r.Stacks, r.Moves.Sources} {
+		for i, s := range stacks {
+			needed := r.Moves.RightsFor(s.StackRef).Approval
+			if needed != nil && moving[s.StackRef] {
+				stacks[i].Approval = &Approval{Seconds: min(needed.Seconds, cmp.Or(s.Approval, needed).Seconds)}
+			}
+		}
+	}
+}
+
 // ConvertArrivals turns the arrivals in a stored plan request of release 0.5.0 or earlier into Moves.Prepared.
 func (r *Request) ConvertArrivals() {
 	for _, s := range r.Stacks {

@@ -29,46 +29,31 @@ const Version = 1
 // can't recover such a run into the state of another account.
 const AccountsVersion = 2
 
-// Request describes what a run has to do. It is stored as slipway/runs/{id}/request.json. The caller writes it once, before it starts the
-// execution. A deployment's Open writes another request for each of its stacks.
+// Request describes what a run has to do. It is stored once, as slipway/runs/{id}/request.json, before the run's execution starts. The
+// runs of a deployment's stacks get requests of their own, which the methods in derive.go derive from that of the deployment.
+//
+// The embedded structs group the fields by their author, and only that author writes a group. The JSON has no such levels.
 type Request struct {
-	Version int    `json:"version"`
-	RunID   string `json:"runId"`
-	// Root is the deployment that a stack's run belongs to. It is empty in the deployment's own request.
-	Root    string         `json:"root,omitempty"`
+	// Version must be the first field. Otherwise format.Document would write a second version in front of it.
+	Version int `json:"version"`
+
+	// The caller sets the following fields first. The engine changes them in its copies, to describe another run or a trial plan.
+
+	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
-	// Caller names the requester in the lock and the log, as "user@host".
-	Caller string `json:"caller"`
-	// Region is the caller's own region, which selects the exports index (docs/maintainers/state-format.md#outputs-and-exports).
-	Region string `json:"region"`
-	// Stacks are the selected stacks in dependency order. A stack's own run has exactly one.
-	Stacks []Stack `json:"stacks"`
-	// Skipped are the selected stacks that a deploy leaves out, because they have no resources and are not deployed.
-	Skipped []addrs.StackRef `json:"skipped,omitempty"`
-	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
-	App []addrs.StackRef `json:"app,omitempty"`
-	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.
-	Links []assembly.Link `json:"links,omitempty"`
-	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
-	NewerCDK string `json:"newerCdk,omitempty"`
-	// Moves is empty in the runs of single stacks.
-	Moves Moves `json:"moves,omitzero"`
-	// Assets are the assets to publish for the stacks.
-	Assets    []Asset   `json:"assets,omitempty"`
-	Options   Options   `json:"options"`
-	CreatedAt time.Time `json:"createdAt"`
-	// From is the key of the upload that the request was created from. Upload is the archive with the sources of the assets, whose paths
-	// are relative to it. Both are empty if a process has submitted the request itself.
-	From   string  `json:"from,omitempty"`
-	Upload *Upload `json:"upload,omitempty"`
-	// Images are the digests of the container images that were uploaded separately from the archive, by asset ID.
-	Images map[string]string `json:"images,omitempty"`
-	// After is the run of the previous upload to the same key of an inbox, or that of an older rollout. This run starts when it has ended.
-	After string `json:"after,omitempty"`
-	// InboxKey is the key of an upload to an inbox. The line of that key then says which runs come first, in place of After.
-	InboxKey string `json:"inboxKey,omitempty"`
 	// Of is the command whose plan a plan run computes: deploy or destroy.
 	Of runlog.Command `json:"of,omitempty"`
+	// Options are the caller's, with the additions of the admission policy.
+	Options Options `json:"options"`
+	// Stacks are the selected stacks in dependency order, which the planner may change. A stack's own run has exactly one.
+	Stacks []Stack `json:"stacks"`
+	// Assets are the assets to publish for the stacks. The planner drops those that need no publishing.
+	Assets []Asset `json:"assets,omitempty"`
+	// Moves is empty in the runs of single stacks. Admission adds its Rights and Policies, and the deployment its Sources.
+	Moves Moves `json:"moves,omitzero"`
+
+	// The following fields bind the run to a plan. The caller sets them, and the engine binds the run again once a plan is shown or approved.
+
 	// PlanRun binds the run to a plan that was shown. The run refuses a stack whose state or template has changed since.
 	PlanRun string `json:"planRun,omitempty"`
 	// ShowPlan makes a deployment without a PlanRun report its own plan, and binds the runs of its stacks to that.
@@ -77,34 +62,83 @@ type Request struct {
 	ShownIn string `json:"shownIn,omitempty"`
 	// Unreviewed is that of run.Submission.
 	Unreviewed bool `json:"unreviewed,omitempty"`
+
+	// Both admission and callers set the following fields.
+
+	// Audit says who requested a deployment, and what for. Admission replaces the caller's own. The runs of its stacks have none.
+	Audit *runlog.Audit `json:"audit,omitempty"`
+	// After is the run of the previous upload to the same key of an inbox, or that of an older rollout. This run starts when it has ended.
+	After string `json:"after,omitempty"`
+
+	Submitted
+	Admitted
+	Assigned
+	Planned
+}
+
+// Submitted has the fields of a request that the caller decides. The caller is a command, a rollout or a schedule.
+type Submitted struct {
+	// Caller names the requester in the lock and the log, as "user@host".
+	Caller string `json:"caller"`
+	// Region is the caller's own region, which selects the exports index (docs/maintainers/state-format.md#outputs-and-exports).
+	Region    string    `json:"region"`
+	CreatedAt time.Time `json:"createdAt"`
+	// Holder is the submitting process, in the modes that can detect its exit (--local and --direct). If it exits before it has started
+	// the execution, the next process closes the run.
+	Holder string `json:"holder,omitempty"`
+	// Skipped are the selected stacks that a deploy leaves out, because they have no resources and are not deployed.
+	Skipped []addrs.StackRef `json:"skipped,omitempty"`
+	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
+	App []addrs.StackRef `json:"app,omitempty"`
+	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.
+	Links []assembly.Link `json:"links,omitempty"`
+	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
+	NewerCDK string `json:"newerCdk,omitempty"`
 	// Watch is that of run.Submission.
 	Watch bool `json:"watch,omitempty"`
 	// ReadOnly and Reverts are those of run.Submission.
 	ReadOnly bool     `json:"readOnly,omitempty"`
 	Reverts  []string `json:"reverts,omitempty"`
-	// Again lists the nested stacks that run even if their resources are unchanged. A deployment sets it for the runs of its stacks.
-	Again []string `json:"again,omitempty"`
-	// DeferCleanup makes a deploy delete nothing and keep the exports that the template drops. Cleanup marks the second run of the same
-	// stack, which does the rest after the stacks that read from it have been deployed.
-	DeferCleanup bool `json:"deferCleanup,omitempty"`
-	Cleanup      bool `json:"cleanup,omitempty"`
-	// Slots are the owners of the slots that concern several stacks. A deployment sets it for the runs of its stacks.
-	Slots []SlotHolder `json:"slots,omitempty"`
-	// Forecast is what the plan of the deployment knows about the values between stacks. A deployment sets it for the runs of its stacks.
-	Forecast crossstack.Forecast `json:"forecast,omitzero"`
-	// Holder is the submitting process, in the modes that can detect its exit (--local and --direct). If it exits before it has started
-	// the execution, the next process closes the run.
-	Holder string `json:"holder,omitempty"`
-	// Audit says who requested a deployment, and what for. The runs of its stacks have none.
-	Audit *runlog.Audit `json:"audit,omitempty"`
+}
+
+// Admitted has the fields of a request that a control plane decides when it admits an upload.
+type Admitted struct {
+	// From is the key of the upload that the request was created from. Upload is the archive with the sources of the assets, whose paths
+	// are relative to it. Both are empty if a process has submitted the request itself.
+	From   string  `json:"from,omitempty"`
+	Upload *Upload `json:"upload,omitempty"`
+	// Images are the digests of the container images that were uploaded separately from the archive, by asset ID.
+	Images map[string]string `json:"images,omitempty"`
+	// InboxKey is the key of an upload to an inbox. The line of that key then says which runs come first, in place of After.
+	InboxKey string `json:"inboxKey,omitempty"`
 	// RoleAsked is the role that the caller has named. It is needed to find the caller's admission rule again.
 	RoleAsked string `json:"roleAsked,omitempty"`
 	// NotBefore delays the start of a scheduled run.
 	NotBefore time.Time `json:"notBefore,omitzero"`
+}
+
+// Assigned has the fields of a request that a deployment decides, for itself and for the runs of its stacks.
+type Assigned struct {
+	// Root is the deployment that a stack's run belongs to. It is empty in the deployment's own request.
+	Root string `json:"root,omitempty"`
 	// Salt keeps callers from computing the IDs of the deployment's other runs, and so from submitting runs under them first.
 	Salt string `json:"salt,omitempty"`
+	// Cleanup marks the second run of a stack with Planned.DeferCleanup. It starts after the stack's consumers have been deployed.
+	Cleanup bool `json:"cleanup,omitempty"`
 	// Width is how many provisioners a wave of a stack's run may have. 0 is no limit.
 	Width int `json:"width,omitempty"`
+}
+
+// Planned has the fields that the planner decides for the runs of a deployment's stacks. A deployment's stored request has none of them.
+type Planned struct {
+	// Again lists the nested stacks that run even if their resources are unchanged.
+	Again []string `json:"again,omitempty"`
+	// DeferCleanup makes a deploy delete nothing and keep the exports that the template drops. A second run does that later.
+	DeferCleanup bool `json:"deferCleanup,omitempty"`
+	// Slots are the owners of the slots that concern several stacks.
+	Slots []SlotHolder `json:"slots,omitempty"`
+	// Forecast is what the plan of the deployment knows about the values between stacks.
+	Forecast crossstack.Forecast `json:"forecast,omitzero"`
 }
 
 // Approval is the approval that an admission rule demands for a stack.
@@ -145,20 +179,39 @@ func (r Request) SaltedRoot() string { return r.VaultRun() + r.Salt }
 // VaultRun returns the run whose vault holds the request's secrets.
 func (r Request) VaultRun() string { return cmp.Or(r.Root, r.RunID) }
 
-// Stack is one stack of a request.
+// Stack is one stack of a request. Its fields are grouped by their author, as those of Request are.
 type Stack struct {
+	// The following fields identify the stack. Any code that refers to a stack sets them.
+
 	addrs.StackRef
 	DisplayName string `json:"displayName"`
 	// AccountPrefix is copied from the stack's addrs.StateAddress. Label is "account/region/name" if another stack of the deployment has
 	// the same name. The engine sets both when the request is submitted.
 	AccountPrefix bool   `json:"accountPrefix,omitempty"`
 	Label         string `json:"label,omitempty"`
-	// Displaces is the account whose stack uses this stack's state key. The stack's run moves that state away before it plans.
-	Displaces string `json:"displaces,omitempty"`
+
+	// The following fields have several authors.
+
+	// Role is the role for the stack's calls to AWS. In a control plane admission chooses it, and elsewhere the caller does. If it is nil,
+	// the calls use the credentials of the process.
+	Role *acting.Role `json:"role,omitempty"`
+	// DependsOn has IDs of stacks in the request. A caller may give names, and the planner adds the dependencies that it finds.
+	DependsOn []string `json:"dependsOn,omitempty"`
+	// Part is the stack's part in its app and its group. Pruned stacks come last in a request. Admission sets its Limit, and
+	// the planner its App.
+	Part stackgroup.Part `json:"part,omitzero"`
+
+	StackSubmitted
+	StackAdmitted
+	StackAssigned
+	StackPlanned
+}
+
+// StackSubmitted has the fields of a stack that the caller decides. The caller of a nested stack is its parent.
+type StackSubmitted struct {
 	// TemplateKey is the object key of the template. It is empty for a destroy.
 	TemplateKey string            `json:"templateKey,omitempty"`
-	DependsOn   []string          `json:"dependsOn,omitempty"` // IDs of stacks in the request; a caller may give names
-	Assets      []string          `json:"assets,omitempty"`    // asset IDs
+	Assets      []string          `json:"assets,omitempty"` // asset IDs
 	Parameters  map[string]string `json:"parameters,omitempty"`
 	// AssetNames are the object keys and image tags that the stack's template may refer to, whether or not the run publishes them.
 	// It is nil in the request of an earlier release, and empty for a stack without assets.
@@ -177,36 +230,44 @@ type Stack struct {
 	TerminationProtection bool              `json:"terminationProtection,omitempty"`
 	// NotificationARNs is the value of AWS::NotificationARNs.
 	NotificationARNs []string `json:"notificationArns,omitempty"`
-	// Role is the role for the stack's calls to AWS. If it is nil, they use the credentials of the process.
-	Role *acting.Role `json:"role,omitempty"`
 	// Nested are the templates of the stack's nested stacks, by logical ID.
 	Nested map[string]Nested `json:"nested,omitempty"`
 	// Constructs maps the stack's resources to their constructs in the app.
 	Constructs *construct.Tree `json:"constructs,omitempty"`
-	// Warnings are the app's own warnings, for a run that no command has shown them for, such as that of an upload to an inbox.
-	Warnings diag.Diagnostics `json:"warnings,omitempty"`
-
 	// Passed is set only for a nested stack.
 	Passed *Passed `json:"passed,omitempty"`
-
-	// Unchanged is true if the deployment's plan has no change for the stack. The stack's run checks that again, at first without the
-	// lock.
-	Unchanged bool `json:"unchanged,omitempty"`
-	// Approval is nil unless the stack's admission rule demands one.
-	Approval *Approval `json:"approval,omitempty"`
-	// RevertDenied is the error of a plan that reverts drift, if the admission policy does not allow that.
-	RevertDenied *diag.Diagnostic `json:"revertDenied,omitempty"`
 	// ExpectedState is the ETag that the stack's state must have, or "" if the stack must not exist. The deployment checks it before it
 	// changes anything, and the stack's run checks it again under the lock. If it is nil, any state is accepted.
 	ExpectedState *string `json:"expectedState,omitempty"`
-	// Moved is set if the deployment has changed the stack's state by its moves.
-	Moved *Moved `json:"moved,omitempty"`
 	// Inherits replaces the last deploy as the source of the parameters that the request has no value for. A revert sets it.
 	Inherits *Inherited `json:"inherits,omitempty"`
 	// Restore has the resources and values of earlier versions. Only a rollout sets it.
 	Restore *restore.Spec `json:"restore,omitempty"`
-	// Part is the stack's part in its app and its group. Pruned stacks come last in a request.
-	Part stackgroup.Part `json:"part,omitzero"`
+}
+
+// StackAdmitted has the fields of a stack that a control plane decides when it admits an upload.
+type StackAdmitted struct {
+	// Approval is nil unless the stack's admission rule demands one.
+	Approval *Approval `json:"approval,omitempty"`
+	// RevertDenied is the error of a plan that reverts drift, if the admission policy does not allow that.
+	RevertDenied *diag.Diagnostic `json:"revertDenied,omitempty"`
+	// Warnings are the app's own warnings, for a run that no command has shown them for, such as that of an upload to an inbox.
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
+}
+
+// StackAssigned has the fields of a stack that its deployment decides.
+type StackAssigned struct {
+	// Displaces is the account whose stack uses this stack's state key. The stack's run moves that state away before it plans.
+	Displaces string `json:"displaces,omitempty"`
+	// Moved is set if the deployment has changed the stack's state by its moves.
+	Moved *Moved `json:"moved,omitempty"`
+}
+
+// StackPlanned has the fields of a stack that the planner decides.
+type StackPlanned struct {
+	// Unchanged is true if the deployment's plan has no change for the stack. The stack's run checks that again, at first without the
+	// lock.
+	Unchanged bool `json:"unchanged,omitempty"`
 }
 
 // Inherited are the parameters that a stack had after a deploy. All others had their default.

@@ -53,8 +53,9 @@ func admitting(t *testing.T, title ...any) (*world, *gate) {
 	key := w.store(resources(object{"A": topic(object{})}))
 	g := &gate{request: func(runID string) (request.Request, error) {
 		return request.Request{
-			Version: request.Version, RunID: runID, Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-			Stacks: []request.Stack{{StackRef: stackRef("App"), DisplayName: "App", TemplateKey: key}},
+			Version: request.Version, RunID: runID, Command: runlog.CommandDeploy,
+			Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
+			Stacks:    []request.Stack{{StackRef: stackRef("App"), DisplayName: "App", StackSubmitted: request.StackSubmitted{TemplateKey: key}}},
 		}, nil
 	}}
 	w.engine.Admission = g

@@ -40,12 +40,16 @@ type appStack struct {
 func (w *world) submitApp(a app) *machine {
 	w.Helper()
 	req := request.Request{
-		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-		Options: a.options, PlanRun: a.planRun,
+		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of,
+		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
+		Options:   a.options, PlanRun: a.planRun,
 	}
 	known := map[string]bool{}
 	for _, s := range a.stacks {
-		r := request.Stack{StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TerminationProtection: s.protected}
+		r := request.Stack{
+			StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn,
+			StackSubmitted: request.StackSubmitted{Assets: s.assets, TerminationProtection: s.protected},
+		}
 		r.ExpectedState, r.Tags = s.expected, s.tags
 		if s.template != nil {
 			r.TemplateKey, r.Nested = w.store(s.template), s.nested

@@ -196,27 +196,20 @@ func endsWithItsOnlyStack(p plan.Plan) bool {
 const prepareConcurrency = 64
 
 // prepare writes the request of a stack's own run and that of its deferred cleanup, and then the run's header. moved says that the
-// deployment moves the stack's state. Its cleanup waits for that, and so uses the new address. inline is the execution that the run uses,
-// or "" if it gets its own.
+// deployment moves the stack's state. inline is the execution that the run uses, or "" if it gets its own.
 func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned *planner.Stack, inline string, moved bool) error {
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(req.RunID), &req); err != nil {
 		return err
 	}
+
 	if req.DeferCleanup {
-		s := req.Stacks[0]
-		second := req
-		s.Unchanged, s.Displaces, s.AccountPrefix = false, "", s.AccountPrefix || moved
-		second.RunID = scheduler.CleanupRun(req.SaltedRoot(), s.StackRef)
-		second.Stacks = []request.Stack{s}
-		second.DeferCleanup = false
-		second.Cleanup = true
-		second.PlanRun, second.ShownIn, second.Again, second.Options.RecreateVia = "", cmp.Or(req.PlanRun, req.ShownIn), planned.NestedWithCleanup(), nil
-		second.Forecast = req.Forecast.ForCleanup()
-		second = second.Versioned()
+		id := scheduler.CleanupRun(req.SaltedRoot(), req.Stacks[0].StackRef)
+		second := req.ForCleanup(id, planned.NestedWithCleanup(), moved)
 		if err := runstore.PutOnce(ctx, e.Objects, runstore.RequestKey(second.RunID), &second); err != nil {
 			return err
 		}
 	}
+
 	_, err := scheduler.CreateRun(ctx, e.runs(), req, inline, e.Clock.Now())
 	return err
 }

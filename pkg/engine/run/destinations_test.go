@@ -46,11 +46,13 @@ func (w *world) runWithAssets(a app, result func(asset.Target) error) (runlog.He
 	targets := &assetTargets{result: result}
 	w.engine.AssetTargets = targets
 	req := request.Request{
-		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of, Caller: caller, Region: region, CreatedAt: w.clk.Now(), Options: a.options,
+		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of, Options: a.options,
+		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
 	}
 	for _, s := range a.stacks {
 		req.Stacks = append(req.Stacks, request.Stack{
-			StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Assets: s.assets, TemplateKey: w.store(s.template), Role: &acting.Role{ARN: assetRole},
+			StackRef: stackRef(s.name), DisplayName: s.name, DependsOn: s.dependsOn, Role: &acting.Role{ARN: assetRole},
+			StackSubmitted: request.StackSubmitted{Assets: s.assets, TemplateKey: w.store(s.template)},
 		})
 		for _, id := range s.assets {
 			to := assembly.Destination{Bucket: "assets-${AWS::AccountId}", Key: id}

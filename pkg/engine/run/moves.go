@@ -126,7 +126,7 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 	planning.Exports.States = drafted.States
 	req.Stacks = withMoved(req.Stacks, drafted.Moved)
 	req.Moves.Sources = sources
-	demandApprovals(req, made)
+	req.DemandMoveApprovals(movingStacks(made))
 	return due, nil
 }
 
@@ -163,8 +163,8 @@ func withMoved(stacks []request.Stack, moved map[string]request.Moved) []request
 	})
 }
 
-// demandApprovals gives the stacks of moves the approvals that the admission policy demands for a move. They apply to every plan.
-func demandApprovals(req *request.Request, made []planner.Move) {
+// movingStacks returns the outermost stacks that the moves take resources from or give resources to.
+func movingStacks(made []planner.Move) map[addrs.StackRef]bool {
 	moving := map[addrs.StackRef]bool{}
 	for _, m := range made {
 		for _, ref := range []addrs.StackRef{m.Source(), m.Target()} {
@@ -172,13 +172,7 @@ func demandApprovals(req *request.Request, made []planner.Move) {
 			moving[ref] = true
 		}
 	}
-	for _, stacks := range [][]request.Stack{req.Stacks, req.Moves.Sources} {
-		for i, s := range stacks {
-			if needed := req.Moves.RightsFor(s.StackRef).Approval; needed != nil && moving[s.StackRef] {
-				stacks[i].Approval = &request.Approval{Seconds: min(needed.Seconds, cmp.Or(s.Approval, needed).Seconds)}
-			}
-		}
-	}
+	return moving
 }
 
 // recordEntries stores what a deployment's app shows about the entries of its stacks, such as that it has both addresses of one.

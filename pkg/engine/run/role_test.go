@@ -90,11 +90,12 @@ func TestEachStackIsWorkedOnUnderItsOwnRole(t *testing.T) {
 		return resources(object{id: queue(object{"KmsMasterKeyId": object{"Fn::Select": []any{0, object{"Fn::GetAZs": ""}}}})})
 	}
 	req := request.Request{
-		Version: request.Version, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-		Assets: []request.Asset{{ID: "code", Asset: assembly.Asset{ID: "code"}}},
+		Version: request.Version, RunID: w.newRunID(), Command: runlog.CommandDeploy,
+		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
+		Assets:    []request.Asset{{ID: "code", Asset: assembly.Asset{ID: "code"}}},
 		Stacks: []request.Stack{
-			{StackRef: stackRef("Web"), TemplateKey: w.store(zones("W")), Role: roleOf("Web")},
-			{StackRef: stackRef("Api"), TemplateKey: w.store(zones("A")), Assets: []string{"code"}, Role: roleOf("Api")},
+			{StackRef: stackRef("Web"), StackSubmitted: request.StackSubmitted{TemplateKey: w.store(zones("W"))}, Role: roleOf("Web")},
+			{StackRef: stackRef("Api"), StackSubmitted: request.StackSubmitted{TemplateKey: w.store(zones("A")), Assets: []string{"code"}}, Role: roleOf("Api")},
 		},
 	}
 	h := must(w.engine.Submit(t.Context(), req))(t)

@@ -40,14 +40,15 @@ func newAssetApp() *assetApp {
 func (w *world) deployAssets(a *assetApp) []string {
 	w.Helper()
 	names := slices.Sorted(maps.Keys(a.destinations))
-	s := request.Stack{StackRef: stackRef("App"), DisplayName: "App", Assets: names, AssetNames: names}
+	s := request.Stack{StackRef: stackRef("App"), DisplayName: "App", StackSubmitted: request.StackSubmitted{Assets: names, AssetNames: names}}
 	all := maps.Clone(a.resources)
 	all["Kid"], s.Nested = w.nesting(resources(a.inner), nil, nil)
 	s.Nested["Kid"] = request.Nested{TemplateKey: s.Nested["Kid"].TemplateKey, AssetNames: []string{"inner"}}
 	s.TemplateKey = w.store(resources(all))
 	req := request.Request{
-		Version: request.Version, RunID: w.newRunID(), Command: runlog.CommandDeploy, Caller: caller, Region: region, CreatedAt: w.clk.Now(),
-		Options: a.options, Stacks: []request.Stack{s},
+		Version: request.Version, RunID: w.newRunID(), Command: runlog.CommandDeploy,
+		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
+		Options:   a.options, Stacks: []request.Stack{s},
 	}
 	for _, name := range names {
 		req.Assets = append(req.Assets, request.Asset{ID: name, Asset: assembly.Asset{ID: name, Destinations: a.destinations[name]}})

@@ -172,8 +172,9 @@ func (w *world) submit(o order) *machine {
 	o.stack, o.command = cmp.Or(o.stack, "App"), cmp.Or(o.command, runlog.CommandDeploy)
 	id := w.newRunID()
 	req := request.Request{
-		Version: request.Version, RunID: id, Command: o.command, Caller: caller, Region: region, Options: o.options, CreatedAt: w.clk.Now(),
-		Stacks: []request.Stack{{StackRef: stackRef(o.stack), DisplayName: o.stack}},
+		Version: request.Version, RunID: id, Command: o.command, Options: o.options,
+		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
+		Stacks:    []request.Stack{{StackRef: stackRef(o.stack), DisplayName: o.stack}},
 	}
 	if o.template != nil {
 		req.Stacks[0].TemplateKey = w.store(o.template)

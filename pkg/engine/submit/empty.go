@@ -64,7 +64,8 @@ func (d Desk) addEmpty(ctx context.Context, req *request.Request, empty []*assem
 		default:
 			req.Stacks = append(req.Stacks, request.Stack{
 				StackRef: d.Place(s), DisplayName: s.DisplayName, DependsOn: d.dependencies(s, empty), Role: d.role(s),
-				TerminationProtection: s.TerminationProtection, Part: stackgroup.Part{Pruned: true, Emptied: true},
+				Part:           stackgroup.Part{Pruned: true, Emptied: true},
+				StackSubmitted: request.StackSubmitted{TerminationProtection: s.TerminationProtection},
 			})
 		}
 	}

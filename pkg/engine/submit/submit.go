@@ -175,8 +175,8 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		id = run.NewRunID(now)
 	}
 	req := request.Request{
-		Version: request.Version, RunID: id, Command: sub.Command, Of: sub.Of, Caller: sub.Caller,
-		Region: d.Region, Options: sub.Options, PlanRun: sub.PlanRun, CreatedAt: now, Holder: d.Holder,
+		Version: request.Version, RunID: id, Command: sub.Command, Of: sub.Of, Options: sub.Options, PlanRun: sub.PlanRun,
+		Submitted: request.Submitted{Caller: sub.Caller, Region: d.Region, CreatedAt: now, Holder: d.Holder},
 	}
 	req.ShowPlan = sub.ShowPlan && sub.Command == runlog.CommandDeploy && sub.PlanRun == ""
 	req.Unreviewed = sub.Command == runlog.CommandDeploy && (sub.Unreviewed || sub.PlanRun == "")
@@ -186,9 +186,10 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	seen := map[string]bool{}
 	for _, s := range stacks {
 		r := request.Stack{
-			StackRef:    d.Place(s),
-			DisplayName: s.DisplayName, DependsOn: d.dependencies(s, stacks), Tags: s.Tags, Constructs: s.Constructs,
-			TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs, Role: d.role(s),
+			StackRef: d.Place(s), DisplayName: s.DisplayName, DependsOn: d.dependencies(s, stacks), Role: d.role(s),
+			StackSubmitted: request.StackSubmitted{
+				Tags: s.Tags, Constructs: s.Constructs, TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs,
+			},
 		}
 		if len(sub.Options.Tags) > 0 {
 			r.Tags = collections.Merge(s.Tags, sub.Options.Tags)

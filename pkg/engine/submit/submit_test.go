@@ -74,16 +74,23 @@ func TestARequestNamesPlacesAndKeepsTemplatesUnderTheirDigests(t *testing.T) {
 		return layout.Template.Key(hex.EncodeToString(sum[:]))
 	}
 	want := request.Request{
-		Version: request.Version, RunID: got.RunID, Command: runlog.CommandDeploy, Caller: "me", Region: "eu-west-1", Holder: "process-1", CreatedAt: now,
+		Version: request.Version, RunID: got.RunID, Command: runlog.CommandDeploy,
+		Submitted: request.Submitted{Caller: "me", Region: "eu-west-1", Holder: "process-1", CreatedAt: now},
 		Stacks: []request.Stack{
 			{
-				StackRef: addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "A"}, DisplayName: "App/A", TemplateKey: key(stacks[0]),
-				Parameters: map[string]string{"P": "app", "Q": "line"}, Tags: map[string]string{"team": "x"}, TerminationProtection: true,
-				Assets: []string{"code", "code", "site"}, AssetNames: []string{}, Role: d.Role,
+				StackRef: addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "A"}, DisplayName: "App/A",
+				StackSubmitted: request.StackSubmitted{
+					TemplateKey: key(stacks[0]), Parameters: map[string]string{"P": "app", "Q": "line"}, Tags: map[string]string{"team": "x"},
+					TerminationProtection: true, Assets: []string{"code", "code", "site"}, AssetNames: []string{},
+				},
+				Role: d.Role,
 			},
 			{
-				StackRef: addrs.StackRef{Account: "222222222222", Region: "us-east-1", Name: "B"}, DisplayName: "App/B", TemplateKey: key(stacks[1]),
-				DependsOn: []string{"A"}, Parameters: map[string]string{}, Assets: []string{"code.222222222222.us-east-1"}, AssetNames: []string{}, Role: d.Role,
+				StackRef: addrs.StackRef{Account: "222222222222", Region: "us-east-1", Name: "B"}, DisplayName: "App/B",
+				StackSubmitted: request.StackSubmitted{
+					TemplateKey: key(stacks[1]), Parameters: map[string]string{}, Assets: []string{"code.222222222222.us-east-1"}, AssetNames: []string{},
+				},
+				DependsOn: []string{"A"}, Role: d.Role,
 			},
 		},
 		Assets: []request.Asset{

@@ -78,8 +78,10 @@ func (e *engine) deploy(resources map[string]any, options request.Options) (runl
 func (e *engine) execute(command runlog.Command, templateKey string, options request.Options) (runlog.Header, error) {
 	now := e.Clock.Now()
 	h, err := e.Submit(e.ctx, request.Request{
-		Version: request.Version, RunID: runs.NewRunID(now), Command: command, Caller: e.Holder, Region: e.stack.Region, CreatedAt: now,
-		Options: options, Stacks: []request.Stack{{StackRef: e.stack, DisplayName: e.stack.Name, TemplateKey: templateKey}},
+		Version: request.Version, RunID: runs.NewRunID(now), Command: command,
+		Submitted: request.Submitted{Caller: e.Holder, Region: e.stack.Region, CreatedAt: now},
+		Options:   options,
+		Stacks:    []request.Stack{{StackRef: e.stack, DisplayName: e.stack.Name, StackSubmitted: request.StackSubmitted{TemplateKey: templateKey}}},
 	})
 	if err != nil {
 		return h, err

@@ -161,9 +161,10 @@ func (e *engine) runCommand(t *testing.T, command runlog.Command, stack, templat
 	now := time.Now().UTC()
 	ref := addrs.StackRef{Account: e.account, Region: region, Name: stack}
 	h, err := e.Submit(ctx, request.Request{
-		Version: request.Version, RunID: run.NewRunID(now), Command: command, Caller: "oracle", Region: region, CreatedAt: now,
-		Options: request.Options{ForceStatefulRecreation: true}, // The test's resources hold no data, so replacing them is safe.
-		Stacks:  []request.Stack{{StackRef: ref, DisplayName: stack, TemplateKey: templateKey}},
+		Version: request.Version, RunID: run.NewRunID(now), Command: command,
+		Submitted: request.Submitted{Caller: "oracle", Region: region, CreatedAt: now},
+		Options:   request.Options{ForceStatefulRecreation: true}, // The test's resources hold no data, so replacing them is safe.
+		Stacks:    []request.Stack{{StackRef: ref, DisplayName: stack, StackSubmitted: request.StackSubmitted{TemplateKey: templateKey}}},
 	})
 	if err != nil {
 		return err

@@ -145,7 +145,7 @@ func (t *turn) recordRefusals(ctx context.Context, next *step) (*step, error) {
 	var launches []launch
 	var open []refusal
 	for _, r := range t.j.Refusals {
-		req := request.Request{RunID: r.Run, Command: r.Command, Caller: t.order.RunCaller(), CreatedAt: r.At, Audit: r.Audit}
+		req := request.Request{RunID: r.Run, Command: r.Command, Submitted: request.Submitted{Caller: t.order.RunCaller(), CreatedAt: r.At}, Audit: r.Audit}
 		h, err := t.Runs.SubmitRefused(ctx, req, r.Why)
 		switch {
 		case err != nil:

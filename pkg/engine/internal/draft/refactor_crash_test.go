@@ -21,8 +21,9 @@ func (w *world) deployWithMove(o request.Options) runlog.Header {
 		To: moves.Resource{Stack: "Second", LogicalID: "Files", Type: "AWS::S3::Bucket"},
 	}
 	h, err := w.engine.Submit(w.Context(), request.Request{
-		Version: request.Version, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: runlog.CommandDeploy, Caller: "me@host",
-		Region: region, CreatedAt: w.clock.Now(), ShowPlan: true, Options: o, Moves: request.Moves{Links: []moves.Link{link}},
+		Version: request.Version, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: runlog.CommandDeploy,
+		Submitted: request.Submitted{Caller: "me@host", Region: region, CreatedAt: w.clock.Now()},
+		ShowPlan:  true, Options: o, Moves: request.Moves{Links: []moves.Link{link}},
 		Stacks: []request.Stack{w.stack("First", resources(object{"Rest": bucket("rest")})), w.stack("Second", resources(object{"Files": bucket("logs")}))},
 	})
 	w.must(err)

@@ -113,7 +113,10 @@ func (w *world) stack(name string, template object) request.Stack {
 	w.Helper()
 	key, err := w.engine.KeepTemplate(w.Context(), w.encode(template), "template")
 	w.must(err)
-	return request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: name}, DisplayName: name, TemplateKey: key}
+	return request.Stack{
+		StackRef: addrs.StackRef{Account: account, Region: region, Name: name}, DisplayName: name,
+		StackSubmitted: request.StackSubmitted{TemplateKey: key},
+	}
 }
 
 // outerTemplate and innerTemplate are those of the stack App and of its nested stack Inner.
@@ -144,8 +147,9 @@ func (w *world) submit(command runlog.Command, options request.Options, stacks .
 	w.runs++
 	w.clock.Advance(time.Second)
 	h, err := w.engine.Submit(w.Context(), request.Request{
-		Version: request.Version, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: command, Caller: "me@host",
-		Region: region, CreatedAt: w.clock.Now(), Options: options, Stacks: stacks,
+		Version: request.Version, RunID: state.DeploymentRunID(w.clock.Now(), uint32(w.runs)), Command: command,
+		Submitted: request.Submitted{Caller: "me@host", Region: region, CreatedAt: w.clock.Now()},
+		Options:   options, Stacks: stacks,
 	})
 	w.must(err)
 	return h

@@ -1,7 +1,6 @@
 package nested
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,26 +27,17 @@ import (
 func (p Provider) childRequest(ctx context.Context, parentReq request.Request, in runstore.OperationInput, step provider.Request) (request.Request, error) {
 	a := acting.Of(ctx)
 	parent := parentReq.Stacks[0]
-	req := parentReq
-	req.RunID, req.Root = RunOf(a.RunID, in.Salt, step.Token), parentReq.VaultRun()
-	if parentReq.Width > 0 {
-		req.Width = max(parentReq.Width/max(len(parent.Nested), 1), 1) // the nested stacks may all run at once
-	}
-	req.Assets, req.After, req.PlanRun, req.ShownIn = nil, "", "", cmp.Or(parentReq.PlanRun, parentReq.ShownIn)
-	// they name resources of the outermost stacks
-	req.Options.RecreateVia = nil
-	req.Options.Orphans = nil
+
+	req := parentReq.ForNested(RunOf(a.RunID, in.Salt, step.Token))
 	req.Options.NoRollback = req.Options.NoRollback || in.NoRollback
 	if in.Wait == provider.WaitFull {
 		req.Options.Wait = provider.WaitFull // The parent has to await a nested stack whose operations it does not know.
 	}
-	s := request.Stack{
-		StackRef: RefOf(a.Stack, step.LogicalID), AccountPrefix: parent.AccountPrefix, DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,
-		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID}, Constructs: parent.Constructs.In(step.LogicalID),
-	}
-	s.Approval = parent.Approval
-	s.Passed.Recreated = in.Resend.Names
+
+	s := parent.Child(RefOf(a.Stack, step.LogicalID), step.LogicalID)
+	s.Passed = &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID, Recreated: in.Resend.Names}
 	s.Restore = parent.Restore.Below(s.Name)
+
 	var err error
 	switch {
 	case in.Operation.Phase == plan.PhaseRollback && in.Operation.Action == plan.ActionUpdate && in.Operation.Undoes == "":
@@ -65,7 +55,9 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 			s.Passed.Deployment = parent.Passed.Deployment
 		}
 	default:
-		req.Command, s.Tags, s.Passed.Hold = runlog.CommandDeploy, Tags(in.Properties["Tags"]), !in.Creates()
+		req.Command = runlog.CommandDeploy
+		s.Tags = Tags(in.Properties["Tags"])
+		s.Passed.Hold = !in.Creates()
 		if parent.AssetNames != nil {
 			s.AssetNames = append([]string{}, assetname.Union(parent.AssetNames, parent.Nested[step.LogicalID].AssetNames)...)
 		}
@@ -78,6 +70,7 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 		}
 		err = p.setTemplate(ctx, req.Root, &s, source, in.Properties["Parameters"], step.Properties["Parameters"])
 	}
+
 	req.Stacks = []request.Stack{s}
 	return req, err
 }

@@ -102,26 +102,16 @@ func (d *Deployment) Occupants() (accounts []string) {
 func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request, unchanged bool) {
 	s := d.Order[i]
 	p := d.Plans[i]
-	own = d.Request
-	unchanged = own.Command == runlog.CommandDeploy && p.Idle() && s.Displaces == ""
-	s.Unchanged = unchanged && own.Options.Group == (stackgroup.Spec{}) // The index of groups is changed only under the stack's lock.
+	isDeploy := d.Request.Command == runlog.CommandDeploy
+
+	unchanged = isDeploy && p.Idle() && s.Displaces == ""
+	s.Unchanged = unchanged && d.Request.Options.Group == (stackgroup.Spec{}) // The index of groups is changed only under the stack's lock.
 	s.Part.App = p.App
-	own.RunID = runID
-	own.Root = root
-	own.Stacks = []request.Stack{s}
-	own.App = nil
-	own.Assets = nil
-	own.Links = nil
-	own.Moves = request.Moves{}
-	own.Skipped = nil
-	own.After = ""
-	own.Audit = nil
+
+	own = d.Request.ForStack(runID, root, s)
 	own.Forecast = p.Forecast
-	if own.Command == runlog.CommandDeploy {
+	if isDeploy {
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
-	}
-	if s.Part.Pruned {
-		own.Command = runlog.CommandDestroy
 	}
 	_, own.DeferCleanup = d.Cleanups[s.ID()]
 	return own, unchanged

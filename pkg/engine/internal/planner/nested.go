@@ -161,13 +161,20 @@ func (planner Planner) readsTopics(ctx context.Context, key string, inner map[st
 // nestedRequest describes a nested stack as if it had been selected itself. Its ID is that of the outermost stack, which is what
 // other stacks wait for.
 func nestedRequest(s request.Stack, n nestedStack) request.Stack {
+	child := s.Child(nested.RefOf(s.StackRef, n.logicalID), n.logicalID)
+	child.Label = s.ID()
+	child.Restore = s.Restore
+
 	inner := s.Nested[n.logicalID]
-	return request.Stack{
-		StackRef: nested.RefOf(s.StackRef, n.logicalID), AccountPrefix: s.AccountPrefix, Label: s.ID(), DisplayName: s.DisplayName + "/" + n.logicalID,
-		TemplateKey: inner.TemplateKey, Defaults: inner.Defaults, Nested: inner.Nested, Parameters: n.parameters, Tags: n.tags,
-		NotificationARNs: n.topics, Passed: &request.Passed{Unknown: n.unknown, Same: n.same}, Constructs: s.Constructs.In(n.logicalID),
-		Restore: s.Restore, Role: s.Role, Approval: s.Approval,
-	}
+	child.TemplateKey = inner.TemplateKey
+	child.Defaults = inner.Defaults
+	child.Nested = inner.Nested
+
+	child.Parameters = n.parameters
+	child.Tags = n.tags
+	child.NotificationARNs = n.topics
+	child.Passed = &request.Passed{Unknown: n.unknown, Same: n.same}
+	return child
 }
 
 // planNested plans the nested stacks of a planned stack, recursively. No run executes these plans: each nested stack's run plans again.

@@ -14,7 +14,10 @@ import (
 func TestStacksTakeTurnsWithinTheirAccountAndRegion(t *testing.T) {
 	d := &deployment{Planner: Planner{Objects: &memory.Objects{}}}
 	add := func(account, region, name string, c diff.Change) *Stack {
-		d.req.Stacks = append(d.req.Stacks, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: name}, TemplateKey: "absent"})
+		d.req.Stacks = append(d.req.Stacks, request.Stack{
+			StackRef:       addrs.StackRef{Account: account, Region: region, Name: name},
+			StackSubmitted: request.StackSubmitted{TemplateKey: "absent"},
+		})
 		c.LogicalID = "N"
 		c.Type = "Custom::S3BucketNotifications"
 		p := &Stack{desired: map[string]map[string]any{"N": {"Managed": false}}}

@@ -98,9 +98,10 @@ func (w *versionedWorld) start(command runlog.Command, input any, dryRun bool) s
 	w.must(err)
 	now := w.engine.Clock.Now()
 	h, err := w.engine.Submit(w.Context(), request.Request{
-		RunID: run.NewRunID(now), Version: request.Version, Command: command, Region: region, CreatedAt: now,
-		Options: request.Options{Task: &request.Task{Input: raw, DryRun: dryRun}, Force: w.force},
-		Stacks:  []request.Stack{{StackRef: addrs.StackRef{Account: "1", Region: region, Name: "App"}}},
+		RunID: run.NewRunID(now), Version: request.Version, Command: command,
+		Submitted: request.Submitted{Region: region, CreatedAt: now},
+		Options:   request.Options{Task: &request.Task{Input: raw, DryRun: dryRun}, Force: w.force},
+		Stacks:    []request.Stack{{StackRef: addrs.StackRef{Account: "1", Region: region, Name: "App"}}},
 	})
 	w.must(err)
 	return h.RunID

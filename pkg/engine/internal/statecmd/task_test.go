@@ -102,8 +102,9 @@ func (w *world) submit(command runlog.Command, asked request.Task, patience int)
 func (w *world) submitFor(stack, templateKey string, command runlog.Command, asked request.Task, patience int) string {
 	now := w.engine.Clock.Now()
 	h, err := w.engine.Submit(w.Context(), request.Request{
-		RunID: run.NewRunID(now), Version: request.Version, Command: command, Region: region, CreatedAt: now, Options: request.Options{Task: &asked, WaitForLock: patience},
-		Stacks: []request.Stack{{StackRef: addrs.StackRef{Account: "1", Region: region, Name: stack}, TemplateKey: templateKey}},
+		RunID: run.NewRunID(now), Version: request.Version, Command: command, Options: request.Options{Task: &asked, WaitForLock: patience},
+		Submitted: request.Submitted{Region: region, CreatedAt: now},
+		Stacks:    []request.Stack{{StackRef: addrs.StackRef{Account: "1", Region: region, Name: stack}, StackSubmitted: request.StackSubmitted{TemplateKey: templateKey}}},
 	})
 	w.must(err)
 	return h.RunID

@@ -1,0 +1,77 @@
+package request
+
+import (
+	"cmp"
+
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// ForStack returns the request for the run of one stack of a deployment. It omits the fields that concern only the deployment.
+func (r Request) ForStack(runID, root string, s Stack) Request {
+	r.RunID = runID
+	r.Root = root
+	r.Stacks = []Stack{s}
+	if s.Part.Pruned {
+		r.Command = runlog.CommandDestroy
+	}
+
+	r.App = nil
+	r.Assets = nil
+	r.Links = nil
+	r.Moves = Moves{}
+	r.Skipped = nil
+	r.After = ""
+	r.Audit = nil
+	return r
+}
+
+// ForCleanup returns the request for the cleanup that a stack's run defers. again lists the nested stacks that have a cleanup too. moved is
+// true if the deployment moves the stack's state. The cleanup waits for that, and so uses the new address.
+func (r Request) ForCleanup(runID string, again []string, moved bool) Request {
+	s := r.Stacks[0]
+	s.Unchanged = false
+	s.Displaces = ""
+	s.AccountPrefix = s.AccountPrefix || moved
+
+	r = r.continuedAs(runID)
+	r.Stacks = []Stack{s}
+	r.Cleanup = true
+	r.DeferCleanup = false
+	r.Again = again
+	r.Forecast = r.Forecast.ForCleanup()
+	return r.Versioned()
+}
+
+// ForNested returns the request for the run of a nested stack, given that of its parent's run. The parent then sets the command and the
+// stack.
+func (r Request) ForNested(runID string) Request {
+	child := r.continuedAs(runID)
+	child.Root = r.VaultRun()
+	child.Assets = nil
+	child.After = ""
+	child.Options.Orphans = nil // They name resources of the outermost stack.
+
+	if r.Width > 0 { // The nested stacks may all run at once.
+		child.Width = max(r.Width/max(len(r.Stacks[0].Nested), 1), 1)
+	}
+	return child
+}
+
+// continuedAs returns the request for a run that does a part of a stack's run. That run may start from state which the deployment has
+// changed, so the plan that was shown only limits it. RecreateVia applies only to the stack's own run.
+func (r Request) continuedAs(runID string) Request {
+	r.RunID = runID
+	r.ShownIn = cmp.Or(r.PlanRun, r.ShownIn)
+	r.PlanRun = ""
+	r.Options.RecreateVia = nil
+	return r
+}
+
+// Child returns a nested stack with the fields that it inherits from its parent, s. logicalID is its resource in the parent.
+func (s Stack) Child(ref addrs.StackRef, logicalID string) Stack {
+	child := Stack{StackRef: ref, DisplayName: s.DisplayName + "/" + logicalID, AccountPrefix: s.AccountPrefix, Role: s.Role}
+	child.Approval = s.Approval
+	child.Constructs = s.Constructs.In(logicalID)
+	return child
+}
