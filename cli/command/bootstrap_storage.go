@@ -119,7 +119,7 @@ func (in *installation) registerBucket(ctx context.Context, cfg aws.Config, obje
 			Detail: err.Error(), Next: "Repeat the command with s3:ListBucket on the state bucket, and s3:GetObject on its " + layout.MarkerPrefix + "*.",
 		}})
 	}
-	markers, err := objects.List(ctx, layout.MarkerPrefix)
+	markers, err := objects.List(ctx, layout.MarkerPrefix, objectstore.Bounds{})
 	if err != nil {
 		warn(err)
 	}

@@ -94,7 +94,7 @@ func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, sta
 		return nil, err
 	}
 	folder := layout.DeploymentEvents.Prefix(l.states.Prefix(), stack)
-	files, err := objects.List(ctx, folder)
+	files, err := objects.List(ctx, folder, objectstore.Bounds{})
 	if err != nil {
 		return nil, err
 	}
@@ -132,6 +132,15 @@ func (l sharedLog) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Head
 // Header implements runlog.Store.
 func (l sharedLog) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := l.Store.Header(ctx, runID)
+	if other, known := l.others[runID]; known && errors.Is(err, runlog.ErrNotFound) {
+		return other, nil
+	}
+	return h, err
+}
+
+// UncachedHeader implements runlog.Store.
+func (l sharedLog) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	h, err := l.Store.UncachedHeader(ctx, runID)
 	if other, known := l.others[runID]; known && errors.Is(err, runlog.ErrNotFound) {
 		return other, nil
 	}

@@ -264,7 +264,7 @@ func (o fakeObjects) Delete(_ context.Context, key string, _ objectstore.Conditi
 	return nil
 }
 
-func (o fakeObjects) List(_ context.Context, prefix string) ([]objectstore.Info, error) {
+func (o fakeObjects) List(_ context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	var list []objectstore.Info
 	for key := range o.m {
 		if strings.HasPrefix(key, prefix) {
@@ -272,8 +272,10 @@ func (o fakeObjects) List(_ context.Context, prefix string) ([]objectstore.Info,
 		}
 	}
 	slices.SortFunc(list, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
-	return list, nil
+	return bounds.Apply(prefix, list), nil
 }
+
+func (fakeObjects) Versioning() objectstore.Versioned { return nil }
 
 var (
 	_ plane.Plane       = (*fakePlane)(nil)

@@ -148,7 +148,7 @@ func auditPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, bod
 // versionOf returns the S3 version ID of the policy that has just been stored. It returns "" if the bucket keeps no versions, or if somebody
 // has replaced the policy since.
 func (p *storedPolicy) versionOf(ctx context.Context, body []byte) (string, diag.Diagnostics) {
-	bucket := objectstore.VersionsOf(p.objects)
+	bucket := p.objects.Versioning()
 	if bucket == nil {
 		return "", nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -99,7 +100,7 @@ func TestScrubLeavesNoSecretAndNoChange(t *testing.T) {
 	})
 	seen := k.expectRun("scrub --app @ --dry-run --fail", command.ExitFailed, "App/Group", "outputs", "rollback journal") + k.expectRun("scrub --app @ --yes --json", command.ExitDone, "Change the secrets")
 	k.withDirectAccess(func(p *local.Plane, _ *state.Record) error {
-		infos, err := p.States().Objects.List(t.Context(), "")
+		infos, err := p.States().Objects.List(t.Context(), "", objectstore.Bounds{})
 		for _, info := range infos {
 			obj, _ := p.States().Objects.Get(t.Context(), info.Key)
 			seen += string(obj.Body)

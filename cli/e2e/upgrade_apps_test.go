@@ -147,7 +147,7 @@ func (c runningCode) GetFunction(context.Context, *lambda.GetFunctionInput, ...f
 func (u *upgrade) functionCodeHasItsDigest() {
 	bucket := u.bucket(releases.CodeBucket)
 	archive := u.onlyObject(bucket, "")
-	list, err := bucket.List(u.Context(), "")
+	list, err := bucket.List(u.Context(), "", objectstore.Bounds{})
 	u.check(err)
 	function := &state.Resource{Properties: map[string]any{"Code": map[string]any{"S3Bucket": releases.CodeBucket, "S3Key": list[0].Key}}}
 	got := planecode.Compare(u.Context(), runningCode(archive), map[string]*state.Resource{"Planner": function})
@@ -234,7 +234,7 @@ func (u *upgrade) wantRun(what string, matches func(runlog.Header, []runlog.Op) 
 func (u *upgrade) wantRequest(what string, matches func(request.Request) bool) {
 	u.Helper()
 	u.withStores(func(states *state.Store, _ runlog.Store) {
-		list, err := states.Objects.List(u.Context(), "slipway/runs/")
+		list, err := states.Objects.List(u.Context(), "slipway/runs/", objectstore.Bounds{})
 		u.check(err)
 		for _, info := range list {
 			if !strings.HasSuffix(info.Key, "/request.json") {

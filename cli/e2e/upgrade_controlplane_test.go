@@ -53,7 +53,7 @@ func (u *upgrade) uploadsAreReadable() {
 	u.wantSameJSON("the descriptor", []byte(described), d)
 
 	uploads := u.bucket(fakeplane.UploadsBucket)
-	objects, err := uploads.List(u.Context(), "uploads/")
+	objects, err := uploads.List(u.Context(), "uploads/", objectstore.Bounds{})
 	u.check(err)
 	for _, info := range objects {
 		var document any

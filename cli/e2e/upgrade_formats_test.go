@@ -29,7 +29,7 @@ import (
 // onlyObject returns the body of the one object below a prefix.
 func (u *upgrade) onlyObject(objects objectstore.Store, prefix string) []byte {
 	u.Helper()
-	list, err := objects.List(u.Context(), prefix)
+	list, err := objects.List(u.Context(), prefix, objectstore.Bounds{})
 	u.check(err)
 	if len(list) != 1 {
 		u.Fatalf("the objects below %s are %v, want one", prefix, list)
@@ -167,13 +167,13 @@ func (u *upgrade) revertedVersionIsReturnedTo() {
 func (u *upgrade) scheduledJobsKeepTheirProgress() {
 	const age = 90 * 24 * time.Hour
 	e := u.plane.Engine
-	before, err := e.Objects.List(u.Context(), layout.Schedule.Prefix())
+	before, err := e.Objects.List(u.Context(), layout.Schedule.Prefix(), objectstore.Bounds{})
 	u.check(err)
 	_, err = schedule.Continue(u.Context(), e, fakeaws.Account, age)
 	u.check(err)
 	_, err = schedule.Collect(u.Context(), e, age)
 	u.check(err)
-	after, err := e.Objects.List(u.Context(), layout.Schedule.Prefix())
+	after, err := e.Objects.List(u.Context(), layout.Schedule.Prefix(), objectstore.Bounds{})
 	u.check(err)
 	if len(before) != 2 || !slices.EqualFunc(before, after, func(a, b objectstore.Info) bool { return a.Key == b.Key }) {
 		u.Fatalf("the progress of the jobs was in %v, and is now in %v", before, after)

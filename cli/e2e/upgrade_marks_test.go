@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -127,7 +128,7 @@ func (u *upgrade) separateAssetIsPublishedOnce() {
 	}
 
 	submissions := func() int {
-		list, err := u.bucket(fakeplane.UploadsBucket).List(u.Context(), "uploads/"+fakeaws.UserID+"/submissions/")
+		list, err := u.bucket(fakeplane.UploadsBucket).List(u.Context(), "uploads/"+fakeaws.UserID+"/submissions/", objectstore.Bounds{})
 		u.check(err)
 		return len(list)
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -538,7 +539,7 @@ func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 		if len(stacks) > 0 || len(open) > 0 {
 			u.Errorf("the stacks %v and the open runs %+v are left", stacks, open)
 		}
-		objects, err := states.Objects.List(u.Context(), "")
+		objects, err := states.Objects.List(u.Context(), "", objectstore.Bounds{})
 		u.check(err)
 		for _, o := range objects {
 			if name := filepath.Base(o.Key); name == "lock.json" || name == "rollback-journal.json" || strings.Contains(o.Key, "/queue/") {

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -116,7 +117,7 @@ func live(t *testing.T, p *local.Plane) map[string]map[string]any {
 // files lists the web stack's files in the state bucket.
 func files(t *testing.T, p *local.Plane) []string {
 	t.Helper()
-	infos, err := p.States().Objects.List(context.Background(), "")
+	infos, err := p.States().Objects.List(context.Background(), "", objectstore.Bounds{})
 	if err != nil {
 		t.Fatal(err)
 	}

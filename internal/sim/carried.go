@@ -19,7 +19,7 @@ func (pl *executionHost) enableWriteBehind() {
 	pl.adopt(pl.writer)
 	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, wiring.WriteKind)
 	pl.writeBehind.Lost = pl.loseRun
-	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
+	pl.log = &objects.Store{Objects: pl.writeBehind, Behind: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
 }
 
 // writeIDGenerator returns a function that generates deterministic IDs for writes to the run log. Each call of that function blocks until

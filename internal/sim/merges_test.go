@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -143,7 +144,7 @@ func (w *world) checkMerges(app *stack, merges []string, faulty bool) {
 				w.violate(mergesInOrder, "run %s is stale", part.RunID)
 			}
 		}
-		if len(must(w.objects.List(ctx, layout.Follower.Prefix(runID)))) > 0 {
+		if len(must(w.objects.List(ctx, layout.Follower.Prefix(runID), objectstore.Bounds{}))) > 0 {
 			w.recordSituation(mergeWaits)
 		}
 
@@ -167,7 +168,7 @@ func (w *world) checkForeignDeploy(runID, next string) {
 	}
 
 	ctx := context.Background()
-	if followers := must(w.objects.List(ctx, layout.Follower.Prefix(runID))); len(followers) > 0 {
+	if followers := must(w.objects.List(ctx, layout.Follower.Prefix(runID), objectstore.Bounds{})); len(followers) > 0 {
 		w.violate(mergesIgnoreOthers, "%d merges have waited for run %s", len(followers), runID)
 	}
 

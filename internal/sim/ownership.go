@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // This file determines which stack owns an object key. It uses only the key itself and the account that created the file. It does not use
@@ -83,7 +84,7 @@ func (w *world) noteCreator(s *stack) {
 	if s.env.account != account && !w.isLegacy(s.ref()) {
 		return
 	}
-	infos, err := w.objects.List(context.Background(), strings.TrimSuffix(w.states.StateKey(s.name, s.env.region), stateName))
+	infos, err := w.objects.List(context.Background(), strings.TrimSuffix(w.states.StateKey(s.name, s.env.region), stateName), objectstore.Bounds{})
 	if err != nil {
 		panic(err) // the in-memory store never fails
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	rollouts "github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 const rolloutID = "261129210000000001"
@@ -101,7 +102,7 @@ func (w *world) finishRollouts(judge func()) {
 }
 
 func (w *world) rolloutOpen() bool {
-	open, _ := w.objects.List(context.Background(), layout.RolloutFolder.Prefix()+"open/")
+	open, _ := w.objects.List(context.Background(), layout.RolloutFolder.Prefix()+"open/", objectstore.Bounds{})
 	return len(open) > 0
 }
 

@@ -90,11 +90,11 @@ func (s stableVaultKeys) Get(ctx context.Context, key string) (objectstore.Objec
 }
 
 // List implements objectstore.Store. Only a purge lists the vault of a single run.
-func (s stableVaultKeys) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (s stableVaultKeys) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	s.secrets.mu.Lock()
 	s.secrets.purged[anyRunID.FindString(prefix)] = true
 	s.secrets.mu.Unlock()
-	return s.Store.List(ctx, prefix)
+	return s.Store.List(ctx, prefix, bounds)
 }
 
 // Put implements objectstore.Store.

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -38,7 +39,7 @@ type publishedFiles struct {
 
 // Published implements unused.Storage. The registrations of state buckets are not assets.
 func (f publishedFiles) Published(ctx context.Context) ([]unused.Asset, error) {
-	infos, err := (&s3store.Store{Client: f.client, Bucket: f.bucket, Owner: f.owner}).List(ctx, "")
+	infos, err := (&s3store.Store{Client: f.client, Bucket: f.bucket, Owner: f.owner}).List(ctx, "", objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the assets in bucket %s: %w", f.bucket, err)
 	}

@@ -120,7 +120,7 @@ func (b *AssetStorage) objects(in asset.Target) *s3store.Store {
 // Registered lists the state buckets that use an asset bucket, without opening them. The first is own, a bucket of the process's account,
 // whether or not it is registered. A registration that can't be understood yields a bucket that is unreadable.
 func (b *AssetStorage) Registered(ctx context.Context, in asset.Target, own string) ([]unused.StateBucket, error) {
-	infos, err := b.objects(in).List(ctx, layout.Registration.Prefix())
+	infos, err := b.objects(in).List(ctx, layout.Registration.Prefix(), objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the state buckets that are registered in %s: %w", in, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 func TestAssetListsDescribeOnlyTheStateThatTheyWereSavedWith(t *testing.T) {
@@ -65,7 +66,7 @@ func TestRetainedAssetsAreSavedOnceAndNeverOverwritten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	infos, err := s.Objects.List(t.Context(), layout.RetainedAssetsPrefix+"App.eu-west-1.")
+	infos, err := s.Objects.List(t.Context(), layout.RetainedAssetsPrefix+"App.eu-west-1.", objectstore.Bounds{})
 	if err != nil {
 		t.Fatal(err)
 	}

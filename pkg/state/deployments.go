@@ -233,7 +233,7 @@ func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*Dep
 
 func (s *Store) deriveDeployments(ctx context.Context, stack, region string) (*DeploymentIndex, error) {
 	x := &DeploymentIndex{IndexVersion: IndexVersion, StackName: stack, Region: partition.Region(region), Runs: []DeploymentRun{}}
-	infos, err := s.Objects.List(ctx, s.eventsPrefix(stack, region))
+	infos, err := s.Objects.List(ctx, s.eventsPrefix(stack, region), objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the deployments of stack %s: %w", stack, err)
 	}
@@ -293,7 +293,7 @@ func (s *Store) pruneDeployments(ctx context.Context, stack, region, oldest stri
 			deleted = last
 		}
 	}
-	infos, err := s.Objects.List(ctx, base)
+	infos, err := s.Objects.List(ctx, base, objectstore.Bounds{})
 	if err != nil {
 		return fmt.Errorf("pruning the deployment events of stack %s: %w", stack, err)
 	}

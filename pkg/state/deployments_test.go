@@ -103,7 +103,7 @@ func TestTheNewestTwentyRunsAreKept(t *testing.T) {
 	if d := cmp.Diff(want, x.Runs); d != "" {
 		t.Fatalf("(-want +got):\n%s", d)
 	}
-	infos, err := s.Objects.List(t.Context(), "cdkd/App/eu-west-1/deployments/")
+	infos, err := s.Objects.List(t.Context(), "cdkd/App/eu-west-1/deployments/", objectstore.Bounds{})
 	if err != nil || len(infos) != KeptDeployments+1 {
 		t.Fatalf("%d files stand, %v", len(infos), err)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // Stored returns the raw bytes of a stack's state without validating them, or ErrNotFound.
@@ -17,7 +18,7 @@ func (s *Store) Stored(ctx context.Context, stack, region string) ([]byte, error
 // DeploymentIDs lists the runs whose events are stored with the stack's state, oldest first.
 func (s *Store) DeploymentIDs(ctx context.Context, stack, region string) ([]string, error) {
 	base := s.eventsPrefix(stack, region)
-	infos, err := s.Objects.List(ctx, base)
+	infos, err := s.Objects.List(ctx, base, objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the deployments of stack %s: %w", stack, err)
 	}

@@ -239,7 +239,7 @@ func (s *Store) ForceUnlock(ctx context.Context, stack, region string) (*Standin
 // LockedRegions lists the regions in which the stack is locked, including those where a first deploy died before it saved state.
 func (s *Store) LockedRegions(ctx context.Context, stack string) ([]string, error) {
 	base := s.prefix() + "/" + stack + "/"
-	infos, err := s.Objects.List(ctx, base)
+	infos, err := s.Objects.List(ctx, base, objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the locks of stack %s: %w", stack, err)
 	}

@@ -337,5 +337,5 @@ func (s *Store) ListWithETags(ctx context.Context) ([]Ref, map[Ref]string, error
 // listFiles lists the S3 objects of this store's stacks. It leaves out the event files of past deploys, and the stacks of other accounts.
 func (s *Store) listFiles(ctx context.Context) ([]objectstore.Info, error) {
 	base := s.prefix() + "/"
-	return objectstore.List(ctx, s.Objects, base, objectstore.Bounds{Folders: []string{base + layout.AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
+	return s.Objects.List(ctx, base, objectstore.Bounds{Folders: []string{base + layout.AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 	"github.com/slipway-cdk/slipway/pkg/store/localdir"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	objects "github.com/slipway-cdk/slipway/pkg/store/objectstore/sqlitestore"
 )
 
@@ -108,7 +109,7 @@ func (w workspace) states(account string) (list []*state.Record) {
 	db := must(localdb.Open(w.path(".slipway", localdir.Database)))
 	defer func() { w.check(db.Close()) }()
 	store := must(objects.New(db, clock.Real{}))
-	for _, object := range must(store.List(w.t.Context(), "")) {
+	for _, object := range must(store.List(w.t.Context(), "", objectstore.Bounds{})) {
 		if path.Base(object.Key) == "state.json" && strings.Contains(object.Key, account) {
 			list = append(list, must(state.Decode(must(store.Get(w.t.Context(), object.Key)).Body)))
 		}

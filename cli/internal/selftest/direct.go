@@ -43,7 +43,7 @@ func (d *Direct) Run(ctx context.Context, confirm func(stacks []string) error) (
 // reportLeftovers warns of the stacks of other self-tests, which stay if a process is killed. It does not destroy them, because such a test
 // may still be running.
 func (d *Direct) reportLeftovers(ctx context.Context, r route) error {
-	files, err := r.state().List(ctx, strings.TrimSuffix(layout.State.Prefix(r.statePrefix, StackPrefix), "/"))
+	files, err := r.state().List(ctx, strings.TrimSuffix(layout.State.Prefix(r.statePrefix, StackPrefix), "/"), objectstore.Bounds{})
 	if err != nil {
 		return err
 	}

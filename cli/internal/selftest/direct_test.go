@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // faulty calls a function before each create and delete, and fails the operation if that returns an error.
@@ -69,7 +70,7 @@ func failures(checks []finding.Check) []finding.Check {
 func wantNothingLeft(t *testing.T, d *Direct) {
 	t.Helper()
 	resources, listErr := d.Plane.Capabilities().Simulation.List(t.Context(), sandbox.Filter{})
-	files, err := d.Plane.States().Objects.List(t.Context(), d.Plane.States().OwnPrefix()+"/"+StackPrefix)
+	files, err := d.Plane.States().Objects.List(t.Context(), d.Plane.States().OwnPrefix()+"/"+StackPrefix, objectstore.Bounds{})
 	if err := errors.Join(listErr, err); err != nil || len(resources)+len(files) > 0 {
 		t.Errorf("the test has left %+v and %+v, %v", resources, files, err)
 	}

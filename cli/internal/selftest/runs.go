@@ -130,7 +130,7 @@ func (t *Test) destroy(ctx context.Context, r route) error {
 		return unexpected(h)
 	}
 	state := r.state()
-	left, err := state.List(ctx, layout.State.Prefix(r.statePrefix, r.stack))
+	left, err := state.List(ctx, layout.State.Prefix(r.statePrefix, r.stack), objectstore.Bounds{})
 	if slices.ContainsFunc(left, func(info objectstore.Info) bool { return layout.State.Matches(info.Key) }) {
 		return errors.New("the destroy has left the stack's state")
 	}

@@ -144,7 +144,7 @@ func (e *multiAccountApp) want(version string, environments ...string) {
 
 func (e *multiAccountApp) wantNoState() {
 	e.Helper()
-	infos, err := e.plane.Engine.Objects.List(e.Context(), "")
+	infos, err := e.plane.Engine.Objects.List(e.Context(), "", objectstore.Bounds{})
 	e.check(err)
 	for _, info := range infos {
 		if strings.Contains(info.Key, e.name) && slices.Contains([]string{"state.json", "sidecar.json", "lock.json"}, filepath.Base(info.Key)) {

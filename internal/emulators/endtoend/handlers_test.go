@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -264,7 +265,7 @@ func (a *handlersApp) buckets() map[string]string {
 		}
 		found["bucket "+*b.Name] = ""
 		store := &s3store.Store{Client: a.s3, Bucket: *b.Name}
-		for _, info := range succeeds(store.List(t.Context(), ""))(t) {
+		for _, info := range succeeds(store.List(t.Context(), "", objectstore.Bounds{}))(t) {
 			found["object "+*b.Name+"/"+info.Key] = string(succeeds(store.Get(t.Context(), info.Key))(t).Body)
 		}
 	}

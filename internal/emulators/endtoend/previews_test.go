@@ -160,7 +160,7 @@ func (p previewUser) everything() map[string]bool {
 		return found
 	}
 	for _, prefix := range []string{"cdkd/", "slipway/stacks/"} {
-		files, err := p.plane.Engine.Objects.List(p.Context(), prefix+p.app)
+		files, err := p.plane.Engine.Objects.List(p.Context(), prefix+p.app, objectstore.Bounds{})
 		p.check(err)
 		for _, f := range files {
 			if !strings.Contains(f.Key, "/deployments/") {
@@ -232,7 +232,7 @@ func (p previewUser) expire() {
 		if err != nil || len(all) > 0 {
 			return false, err
 		}
-		locks, err := states.Objects.List(ctx, "cdkd/"+p.app)
+		locks, err := states.Objects.List(ctx, "cdkd/"+p.app, objectstore.Bounds{})
 		return !slices.ContainsFunc(locks, func(f objectstore.Info) bool { return layout.StackLock.Matches(f.Key) }), err
 	})
 }

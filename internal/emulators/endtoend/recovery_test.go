@@ -144,7 +144,7 @@ func (r *recovery) iamOf(accounts ...string) (roles []string) {
 // docs/control-plane/standby.md.
 func (r *recovery) sync(to objectstore.Store, excluded ...string) {
 	each := func(in objectstore.Store, do func(key string) error) {
-		objects, err := in.List(r.Context(), "")
+		objects, err := in.List(r.Context(), "", objectstore.Bounds{})
 		for _, info := range objects {
 			if !slices.ContainsFunc(excluded, func(pattern string) bool { return iampolicy.Matches(pattern, info.Key) }) {
 				err = errors.Join(err, do(info.Key))

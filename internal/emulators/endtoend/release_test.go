@@ -32,6 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
@@ -278,7 +279,7 @@ func (r release) wantListed(want ...string) {
 
 // wantNoSecrets checks that the data stored by rollouts contains no parameter value in plain text.
 func (r release) wantNoSecrets() {
-	infos, err := r.plane.Engine.Objects.List(r.Context(), "slipway/rollouts/")
+	infos, err := r.plane.Engine.Objects.List(r.Context(), "slipway/rollouts/", objectstore.Bounds{})
 	r.check(err)
 	for _, info := range infos {
 		object, err := r.plane.Engine.Objects.Get(r.Context(), info.Key)

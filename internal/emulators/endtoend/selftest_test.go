@@ -13,6 +13,7 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	install "github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -41,7 +42,7 @@ func (c lockedDownAccount) selfTest(plane string) {
 	c.Logf("%s", c.admin.prints(c.T, command, 0, "ok self-test: inbox, rollback", "ok self-test: sweep", "the model has"))
 	c.hasQueues("SlipwaySelfTest", 0)
 	for bucket, prefix := range map[string]string{"cdkd-state-" + c.id: "", plane + "-" + c.id + "-" + region: "inbox/"} {
-		left, err := (&s3store.Store{Client: s3store.NewClient(c.cfg, ""), Bucket: bucket}).List(c.Context(), prefix)
+		left, err := (&s3store.Store{Client: s3store.NewClient(c.cfg, ""), Bucket: bucket}).List(c.Context(), prefix, objectstore.Bounds{})
 		c.ok(nil, err)
 		for _, info := range left {
 			if strings.Contains(info.Key, "SlipwaySelfTest") || strings.Contains(info.Key, "self-test") {

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -198,7 +199,7 @@ func (c *company) confinesAPullRequest() {
 	ctx := c.t.Context()
 	bucket := &store.Store{Client: store.NewClient(c.config(), guideRegion), Bucket: "cdkd-state-" + c.own, Owner: c.own}
 	keys := []string{layout.PolicyKey}
-	for _, object := range succeeds(bucket.List(ctx, ""))(c.t) {
+	for _, object := range succeeds(bucket.List(ctx, "", objectstore.Bounds{}))(c.t) {
 		if strings.Contains(object.Key, c.prod) && strings.HasSuffix(object.Key, "/state.json") {
 			keys = append(keys, object.Key)
 		}

@@ -33,6 +33,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	bucket "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -171,7 +172,7 @@ func (w *world) loadState(stack string) *state.Record {
 // checkNoSecretsStored checks that no object in the state bucket contains the marker that all secrets start with.
 func (w *world) checkNoSecretsStored() {
 	w.Helper()
-	for _, file := range must(w.states.Objects.List(w.Context(), "")) {
+	for _, file := range must(w.states.Objects.List(w.Context(), "", objectstore.Bounds{})) {
 		if bytes.Contains(must(w.states.Objects.Get(w.Context(), file.Key)).Body, []byte(marker)) {
 			w.Errorf("%s has a secret", file.Key)
 		}

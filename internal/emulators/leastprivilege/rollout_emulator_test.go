@@ -29,6 +29,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 const (
@@ -144,7 +145,7 @@ func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (
 			AlarmName: aws.String(alarm), StateValue: types.StateValueInsufficientData, StateReason: aws.String("no traffic"),
 		})
 		w.must(err)
-		infos, err := w.rollouts.Engine.Runs.Objects.List(ctx, layout.RolloutFolder.Prefix()+"open/")
+		infos, err := w.rollouts.Engine.Runs.Objects.List(ctx, layout.RolloutFolder.Prefix()+"open/", objectstore.Bounds{})
 		w.must(err)
 		events, err := eventlog.Log{Store: p.Log()}.Events(ctx, o.ID, 0)
 		w.must(err)

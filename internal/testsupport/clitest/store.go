@@ -16,6 +16,9 @@ func (UnreachableStore) Get(context.Context, string) (objectstore.Object, error)
 }
 
 // List implements objectstore.Store.
-func (UnreachableStore) List(context.Context, string) ([]objectstore.Info, error) {
+func (UnreachableStore) List(context.Context, string, objectstore.Bounds) ([]objectstore.Info, error) {
 	return nil, errors.New("out of reach")
 }
+
+// Versioning implements objectstore.Store.
+func (UnreachableStore) Versioning() objectstore.Versioned { return nil }

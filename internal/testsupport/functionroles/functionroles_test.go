@@ -125,7 +125,7 @@ func (s services) Decrypt(ctx context.Context, _ *kms.DecryptInput, _ ...func(*k
 func TestTheActionsAreThoseOfTheStoresOnAWS(t *testing.T) {
 	var checked, sent denials
 	guard, aws := checked.guard("unknown"), services{Guard: sent.guard("unknown")}
-	l := guard.RunLog(&dynamo.Store{Client: aws}).(log)
+	l := guard.RunLog(&dynamo.Store{Client: aws})
 	s := guard.Vault(&secret.Vault{Sealer: &secret.KMS{Client: aws, Objects: aws.Objects(&memory.Objects{})}}).Sealer
 	ctx, h, event := t.Context(), runlog.Header{RunID: "run"}, runlog.Event{RunID: "run", ID: "1"}
 	same := func(results ...any) {
@@ -137,16 +137,18 @@ func TestTheActionsAreThoseOfTheStoresOnAWS(t *testing.T) {
 	}
 	same(l.CreateRun(ctx, h))
 	same(l.Header(ctx, "run"))
-	same(l.Standing(ctx, "run"))
+	same(l.UncachedHeader(ctx, "run"))
 	same(l.UpdateHeader(ctx, h))
 	same(l.ListRuns(ctx, runlog.Filter{}))
 	same(l.ListRuns(ctx, runlog.Filter{Open: true}))
 	same(l.SetHead(ctx, addrs.StackRef{}, "run"))
 	same(l.Head(ctx, addrs.StackRef{}))
 	same(l.PutOp(ctx, "run", runlog.StatusNew, runlog.Op{OpID: "op"}))
+	same(l.PutOps(ctx, "run", runlog.StatusNew, []runlog.Op{{OpID: "op"}, {OpID: "other"}}))
+	same(l.PutOpWithEvent(ctx, "run", runlog.StatusNew, runlog.Op{OpID: "op"}, event))
 	same(l.Op(ctx, "run", "op"))
 	same(l.Ops(ctx, "run"))
-	same(l.Some(ctx, "run", []string{"op"}))
+	same(l.OpsByID(ctx, "run", []string{"op"}))
 	same(l.Append(ctx, event))
 	same(l.Append(ctx, event, runlog.Event{RunID: "run", ID: "2"}))
 	same(l.Events(ctx, "run", ""))

@@ -60,7 +60,10 @@ func (o objects) Delete(ctx context.Context, key string, cond objectstore.Condit
 	return o.store.Delete(ctx, key, cond)
 }
 
-func (o objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (o objects) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	o.checkActions(ctx, bucket, "s3:ListBucket")
-	return o.store.List(ctx, prefix)
+	return o.store.List(ctx, prefix, bounds)
 }
+
+// Versioning offers no versions, because their permissions would not be checked.
+func (objects) Versioning() objectstore.Versioned { return nil }

@@ -73,6 +73,17 @@ func (l log) PutOp(ctx context.Context, runID string, in runlog.Status, op runlo
 	return l.authorized(ctx, conditionCheck, putItem, getItem).PutOp(ctx, runID, in, op)
 }
 
+func (l log) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	if len(ops) == 0 {
+		return nil, nil // No request is sent, so no permission is needed.
+	}
+	return l.authorized(ctx, conditionCheck, putItem, getItem).PutOps(ctx, runID, in, ops)
+}
+
+func (l log) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, e runlog.Event) (runlog.Op, bool, error) {
+	return l.authorized(ctx, conditionCheck, putItem, getItem).PutOpWithEvent(ctx, runID, in, op, e)
+}
+
 func (l log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	index := "runs"
 	if f.Open {
@@ -82,26 +93,18 @@ func (l log) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, er
 	return l.authorized(ctx, batchGetItem).ListRuns(ctx, f)
 }
 
-func (l log) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
-	return runlog.Some(ctx, l.authorized(ctx, getItem), runID, ids)
+func (l log) OpsByID(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+	return l.authorized(ctx, getItem).OpsByID(ctx, runID, ids)
 }
 
-func (l log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
-	return runlog.Standing(ctx, l.authorized(ctx, getItem), runID)
+func (l log) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return l.authorized(ctx, getItem).UncachedHeader(ctx, runID)
 }
 
 func (l log) ForgetEvents(ctx context.Context, runID string) error {
-	f, err := runlog.ForgetterOf(l.authorized(ctx, query, deleteItem))
-	if err != nil {
-		return err
-	}
-	return f.ForgetEvents(ctx, runID)
+	return l.authorized(ctx, query, deleteItem).ForgetEvents(ctx, runID)
 }
 
 func (l log) Forget(ctx context.Context, h runlog.Header) error {
-	f, err := runlog.ForgetterOf(l.authorized(ctx, query, deleteItem))
-	if err != nil {
-		return err
-	}
-	return f.Forget(ctx, h)
+	return l.authorized(ctx, query, deleteItem).Forget(ctx, h)
 }

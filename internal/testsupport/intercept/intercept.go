@@ -60,7 +60,7 @@ func (f Objects) Head(ctx context.Context, key string) (objectstore.Info, error)
 // Put implements objectstore.Store.
 func (f Objects) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	c := Call{Name: "put", Of: key, Writes: true, Entry: body}
-	if cond != (objectstore.Condition{}) {
+	if cond.HasPrecondition() {
 		c.RetryError = objectstore.ErrPrecondition
 	}
 	return invoke(f, c, func(s objectstore.Store) (string, error) { return s.Put(ctx, key, body, cond) })
@@ -76,9 +76,12 @@ func (f Objects) Delete(ctx context.Context, key string, cond objectstore.Condit
 }
 
 // List implements objectstore.Store.
-func (f Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	return invoke(f, Call{Name: "list", Of: prefix}, func(s objectstore.Store) ([]objectstore.Info, error) { return s.List(ctx, prefix) })
+func (f Objects) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
+	return invoke(f, Call{Name: "list", Of: prefix}, func(s objectstore.Store) ([]objectstore.Info, error) { return s.List(ctx, prefix, bounds) })
 }
+
+// Versioning implements objectstore.Store. It offers no versions, because their calls would not be intercepted.
+func (Objects) Versioning() objectstore.Versioned { return nil }
 
 // CreateRun implements runlog.Store.
 func (f RunLog) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
@@ -89,6 +92,11 @@ func (f RunLog) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 // Header implements runlog.Store.
 func (f RunLog) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	return invoke(f, Call{Name: "header", Run: runID}, func(s runlog.Store) (runlog.Header, error) { return s.Header(ctx, runID) })
+}
+
+// UncachedHeader implements runlog.Store. It is the same request as Header, so the call has the same name.
+func (f RunLog) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return invoke(f, Call{Name: "header", Run: runID}, func(s runlog.Store) (runlog.Header, error) { return s.UncachedHeader(ctx, runID) })
 }
 
 // UpdateHeader implements runlog.Store.
@@ -119,6 +127,17 @@ func (f RunLog) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return invoke(f, c, func(s runlog.Store) (runlog.Op, error) { return s.PutOp(ctx, runID, in, op) })
 }
 
+// PutOps implements runlog.Store. Each operation is a call of its own, so that it can fail alone.
+func (f RunLog) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	return runlog.PutEach(ctx, f, runID, in, ops)
+}
+
+// PutOpWithEvent implements runlog.Store. It leaves the event to the caller.
+func (f RunLog) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, _ runlog.Event) (runlog.Op, bool, error) {
+	stored, err := f.PutOp(ctx, runID, in, op)
+	return stored, false, err
+}
+
 // Op implements runlog.Store.
 func (f RunLog) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
 	return invoke(f, Call{Name: "op", Of: opID, Run: runID}, func(s runlog.Store) (runlog.Op, error) { return s.Op(ctx, runID, opID) })
@@ -129,9 +148,9 @@ func (f RunLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return invoke(f, Call{Name: "ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return s.Ops(ctx, runID) })
 }
 
-// Some returns those of a run's resource operations that have the given IDs. It makes one intercepted call to runlog.Some.
-func (f RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
-	return invoke(f, Call{Name: "some ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return runlog.Some(ctx, s, runID, ids) })
+// OpsByID implements runlog.Store.
+func (f RunLog) OpsByID(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+	return invoke(f, Call{Name: "some ops", Run: runID}, func(s runlog.Store) ([]runlog.Op, error) { return s.OpsByID(ctx, runID, ids) })
 }
 
 // Append implements runlog.Store.
@@ -147,4 +166,14 @@ func (f RunLog) Append(ctx context.Context, events ...runlog.Event) error {
 // Events implements runlog.Store.
 func (f RunLog) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
 	return invoke(f, Call{Name: "events", Run: runID}, func(s runlog.Store) ([]runlog.Event, error) { return s.Events(ctx, runID, after) })
+}
+
+// ForgetEvents implements runlog.Store.
+func (f RunLog) ForgetEvents(ctx context.Context, runID string) error {
+	return f(Call{Name: "forget events", Run: runID, Writes: true}, func(s runlog.Store) error { return s.ForgetEvents(ctx, runID) })
+}
+
+// Forget implements runlog.Store.
+func (f RunLog) Forget(ctx context.Context, h runlog.Header) error {
+	return f(Call{Name: "forget", Run: h.RunID, Writes: true}, func(s runlog.Store) error { return s.Forget(ctx, h) })
 }

@@ -128,9 +128,12 @@ func (m *Objects) Delete(ctx context.Context, key string, cond objectstore.Condi
 }
 
 // List implements objectstore.Store.
-func (m *Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	return slices.Collect(m.Scan(prefix, "")), ctx.Err()
+func (m *Objects) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
+	return bounds.Apply(prefix, slices.Collect(m.Scan(prefix, ""))), ctx.Err()
 }
+
+// Versioning implements objectstore.Store. The wrapper Versioned adds versions.
+func (*Objects) Versioning() objectstore.Versioned { return nil }
 
 // Scan yields the objects below a prefix in key order, starting after the given key. The store is locked during the iteration.
 func (m *Objects) Scan(prefix, after string) iter.Seq[objectstore.Info] {

@@ -89,6 +89,11 @@ func (m *RunLog) Header(_ context.Context, runID string) (runlog.Header, error) 
 	return cloneHeader(h), nil
 }
 
+// UncachedHeader implements runlog.Store.
+func (m *RunLog) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return m.Header(ctx, runID)
+}
+
 // UpdateHeader implements runlog.Store.
 func (m *RunLog) UpdateHeader(_ context.Context, h runlog.Header) (runlog.Header, error) {
 	m.mu.Lock()
@@ -168,6 +173,17 @@ func (m *RunLog) PutOp(_ context.Context, runID string, in runlog.Status, op run
 	return op, nil
 }
 
+// PutOps implements runlog.Store.
+func (m *RunLog) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	return runlog.PutEach(ctx, m, runID, in, ops)
+}
+
+// PutOpWithEvent implements runlog.Store. It leaves the event to the caller.
+func (m *RunLog) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, _ runlog.Event) (runlog.Op, bool, error) {
+	stored, err := m.PutOp(ctx, runID, in, op)
+	return stored, false, err
+}
+
 // Op implements runlog.Store.
 func (m *RunLog) Op(_ context.Context, runID, opID string) (op runlog.Op, err error) {
 	m.mu.Lock()
@@ -192,8 +208,8 @@ func (m *RunLog) Ops(_ context.Context, runID string) ([]runlog.Op, error) {
 	return out, err
 }
 
-// Some returns the operations with these IDs. It skips those that do not exist.
-func (m *RunLog) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+// OpsByID implements runlog.Store.
+func (m *RunLog) OpsByID(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	ops, err := m.Ops(ctx, runID)
 	return slices.DeleteFunc(ops, func(op runlog.Op) bool { return !slices.Contains(ids, op.OpID) }), err
 }
@@ -243,7 +259,7 @@ func decoded[T any](cache *decodings[T], bodies map[string][]byte, after string)
 	return out, nil
 }
 
-// ForgetEvents implements runlog.Forgetter.
+// ForgetEvents implements runlog.Store.
 func (m *RunLog) ForgetEvents(_ context.Context, runID string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -251,7 +267,7 @@ func (m *RunLog) ForgetEvents(_ context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter.
+// Forget implements runlog.Store.
 func (m *RunLog) Forget(_ context.Context, h runlog.Header) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

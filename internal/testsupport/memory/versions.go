@@ -60,6 +60,9 @@ func (m *Versioned) addVersion(key string, body []byte, deleted bool) {
 	m.versions[key] = append(m.versions[key], version{objectstore.Version{ID: id, LastModified: m.Now().Truncate(time.Second), Deleted: deleted}, body})
 }
 
+// Versioning implements objectstore.Store.
+func (m *Versioned) Versioning() objectstore.Versioned { return m }
+
 // Versions implements objectstore.Versioned.
 func (m *Versioned) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
 	m.mu.Lock()

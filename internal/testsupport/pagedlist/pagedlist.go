@@ -25,8 +25,8 @@ type Objects struct {
 }
 
 // List implements objectstore.Store.
-func (o Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	return (&s3store.Store{Client: client{objects: o}}).List(ctx, prefix)
+func (o Objects) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
+	return (&s3store.Store{Client: client{objects: o}}).List(ctx, prefix, bounds)
 }
 
 type client struct {

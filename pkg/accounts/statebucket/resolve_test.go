@@ -165,7 +165,7 @@ func TestCallsWaitForTheBucketAndAFailedSearchIsRetried(t *testing.T) {
 	}
 	failed := errors.New("no network")
 	go func() { gate <- failed }()
-	if _, err := s.List(t.Context(), ""); !errors.Is(err, failed) {
+	if _, err := s.List(t.Context(), "", objectstore.Bounds{}); !errors.Is(err, failed) {
 		t.Errorf("the error is %v", err)
 	}
 	go func() { gate <- nil }()

@@ -109,10 +109,13 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 }
 
 // List implements objectstore.Store.
-func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (s *Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	store, _, err := s.wait(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return store.List(ctx, prefix)
+	return store.List(ctx, prefix, bounds)
 }
+
+// Versioning implements objectstore.Store. It offers no versions, because the bucket may not have been found yet.
+func (*Store) Versioning() objectstore.Versioned { return nil }

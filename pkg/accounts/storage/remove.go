@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -20,7 +21,7 @@ func (b Bucket) Remove(ctx context.Context, cfg aws.Config) error {
 		return nil
 	}
 	if err == nil {
-		infos, listErr := s.List(ctx, "")
+		infos, listErr := s.List(ctx, "", objectstore.Bounds{})
 		err = listErr
 		for _, info := range infos {
 			if err == nil {

@@ -59,7 +59,7 @@ func (l listing) has(key string) bool {
 
 // needs determines which assets are needed. It lists the bucket, and reads the documents that can refer to assets.
 func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
-	infos, err := b.objects.List(ctx, "")
+	infos, err := b.objects.List(ctx, "", objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the state bucket: %w", err)
 	}

@@ -59,7 +59,7 @@ func (n *Notifier) sendOrStore(ctx context.Context, what notification, until tim
 // that notifications which keep failing can't starve the others.
 func (n *Notifier) Resend(ctx context.Context) {
 	began := n.Clock.Now()
-	stored, err := n.Objects.List(ctx, layout.Notification.Prefix(n.folder()))
+	stored, err := n.Objects.List(ctx, layout.Notification.Prefix(n.folder()), objectstore.Bounds{})
 	if err != nil {
 		n.warn(ctx, "the unsent notifications could not be listed", err)
 	}

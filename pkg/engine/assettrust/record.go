@@ -208,7 +208,7 @@ func (s Records) Remove(ctx context.Context, at Place, seen Record) error {
 	if seen.etag == "" || s.Clock.Now().Sub(seen.LastUpload) < uploadTime {
 		return nil
 	}
-	notes, err := s.Objects.List(ctx, layout.AssetAcceptance.Prefix(at.id()))
+	notes, err := s.Objects.List(ctx, layout.AssetAcceptance.Prefix(at.id()), objectstore.Bounds{})
 	for _, note := range notes {
 		if err == nil {
 			err = s.Objects.Delete(ctx, note.Key, objectstore.Condition{})

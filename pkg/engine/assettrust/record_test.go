@@ -91,7 +91,7 @@ func TestARecordStaysIfAnUploadMayFollowTheDeletionOfItsAsset(t *testing.T) {
 		entry := Entry{Publisher: "ann", Digest: "d", Source: "d"}
 		wantFiles := func(n int, when string) {
 			f.Helper()
-			if infos, err := f.Objects.List(ctx, ""); err != nil || len(infos) != n {
+			if infos, err := f.Objects.List(ctx, "", objectstore.Bounds{}); err != nil || len(infos) != n {
 				f.Errorf("%s, the bucket has %v, want %d files: %v", when, infos, n, err)
 			}
 		}

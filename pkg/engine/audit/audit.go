@@ -124,7 +124,7 @@ func (f Filter) list(ctx context.Context, objects objectstore.Store, folder stri
 	// names maps each S3 key to the part after its prefix. That part begins with a timestamp, so it sorts by time.
 	names := map[string]string{}
 	for _, file := range files {
-		infos, err := objects.List(ctx, file.Prefix()+folder)
+		infos, err := objects.List(ctx, file.Prefix()+folder, objectstore.Bounds{})
 		if err != nil {
 			return nil, err
 		}

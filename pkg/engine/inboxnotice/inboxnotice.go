@@ -72,7 +72,7 @@ func Read(ctx context.Context, objects objectstore.Store, runID string) (*Notice
 
 // Before returns the IDs of the runs whose notice (the stored description of the S3 upload that starts the run) was written before t.
 func Before(ctx context.Context, objects objectstore.Store, t time.Time) (runIDs []string, err error) {
-	infos, err := objects.List(ctx, Prefix)
+	infos, err := objects.List(ctx, Prefix, objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the notices of uploads: %w", err)
 	}

@@ -41,10 +41,6 @@ func (c *Collection) Delete(ctx context.Context) error {
 // deleteRun deletes a run and the objects with the given keys. It deletes the run's entry in the run log last, so that the next search
 // still finds the run if the deletion is interrupted.
 func (c *Collection) deleteRun(ctx context.Context, h runlog.Header, keys []string) error {
-	log, err := runlog.ForgetterOf(c.log)
-	if err != nil {
-		return err
-	}
 	var documents, overflow []string
 	for _, key := range keys {
 		if layout.Lookup(key).Retention == layout.AfterLog {
@@ -57,7 +53,7 @@ func (c *Collection) deleteRun(ctx context.Context, h runlog.Header, keys []stri
 	if err := each(documents, drop); err != nil {
 		return err
 	}
-	if err := log.Forget(ctx, h); err != nil {
+	if err := c.log.Forget(ctx, h); err != nil {
 		return err
 	}
 	return each(overflow, drop)

@@ -34,7 +34,7 @@ const runTime = "20060102T150405"
 // stack. The recovery of an interrupted run reads its responses, however old they are. It leaves out the responses to cdkd's requests, whose
 // IDs are not UUIDs.
 func FindLateResponses(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time) ([]objectstore.Info, error) {
-	infos, err := objects.List(ctx, layout.ResponsesPrefix)
+	infos, err := objects.List(ctx, layout.ResponsesPrefix, objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", LateResponses, err)
 	}
@@ -70,7 +70,7 @@ func FindLateResponses(ctx context.Context, objects objectstore.Store, log runlo
 // startsOfLockHolders returns when the runs began that hold a stack's lock. They include the runs of another mode or control plane that
 // shares the bucket, which has a run log of its own.
 func startsOfLockHolders(ctx context.Context, objects objectstore.Store) ([]time.Time, error) {
-	infos, err := objectstore.List(ctx, objects, "", objectstore.Bounds{Delimiter: layout.HistoryDelimiter, Folders: layout.HistoryFolders()})
+	infos, err := objects.List(ctx, "", objectstore.Bounds{Delimiter: layout.HistoryDelimiter, Folders: layout.HistoryFolders()})
 	if err != nil {
 		return nil, fmt.Errorf("listing the locks: %w", err)
 	}

@@ -90,7 +90,7 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 func (c *Collection) scanStacks(ctx context.Context) error {
 	bounds := objectstore.Bounds{Delimiter: layout.HistoryDelimiter, Folders: layout.HistoryFolders()}
 	for _, prefix := range []string{layout.DefaultPrefix + "/", layout.SlipwayPrefix} {
-		infos, err := objectstore.List(ctx, c.objects, prefix, bounds)
+		infos, err := c.objects.List(ctx, prefix, bounds)
 		if err != nil {
 			return fmt.Errorf("listing the state bucket: %w", err)
 		}
@@ -118,7 +118,7 @@ func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) err
 	earlier := len(c.Runs)
 	c.chooseRuns(headers, p.Cutoff)
 	err = each(c.Runs[earlier:], func(id string) error {
-		infos, err := c.objects.List(ctx, layout.RunFolder.Key(id))
+		infos, err := c.objects.List(ctx, layout.RunFolder.Key(id), objectstore.Bounds{})
 		if err != nil {
 			return err
 		}
@@ -172,7 +172,7 @@ func (p *Pass) findOldTemplates(ctx context.Context, c *Collection, now time.Tim
 		p.Phase = ""
 		return nil
 	}
-	infos, err := c.objects.List(ctx, layout.Template.Prefix())
+	infos, err := c.objects.List(ctx, layout.Template.Prefix(), objectstore.Bounds{})
 	if err != nil {
 		return fmt.Errorf("listing the templates: %w", err)
 	}
@@ -192,7 +192,7 @@ func (p *Pass) findReferences(ctx context.Context, c *Collection) error {
 		p.Phase = ""
 		return nil
 	}
-	infos, err := objectstore.List(ctx, c.objects, layout.RunFolder.Prefix(), objectstore.Bounds{After: p.After, Limit: filesPerBatch})
+	infos, err := c.objects.List(ctx, layout.RunFolder.Prefix(), objectstore.Bounds{After: p.After, Limit: filesPerBatch})
 	if err != nil {
 		return fmt.Errorf("listing the documents of runs: %w", err)
 	}
@@ -229,7 +229,7 @@ func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]obje
 		return nil, err
 	}
 	first := state.DeploymentRunID(since.Add(-MinAge), 0)
-	infos, err := objectstore.List(ctx, c.objects, layout.RunFolder.Prefix(), objectstore.Bounds{After: layout.RunFolder.Key(first)})
+	infos, err := c.objects.List(ctx, layout.RunFolder.Prefix(), objectstore.Bounds{After: layout.RunFolder.Key(first)})
 	if err != nil {
 		return nil, err
 	}
@@ -238,7 +238,7 @@ func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]obje
 		if h.RunID >= first {
 			continue
 		}
-		files, err := c.objects.List(ctx, layout.RunFolder.Key(h.RunID))
+		files, err := c.objects.List(ctx, layout.RunFolder.Key(h.RunID), objectstore.Bounds{})
 		if err != nil {
 			return nil, err
 		}

@@ -79,7 +79,7 @@ func newCollection(objects objectstore.Store, log runlog.Store) *Collection {
 		Found: Found{Runs: []string{}, Templates: []string{}}, objects: objects, log: log,
 		expired: map[string]runlog.Header{}, keys: map[string][]string{}, needed: map[string]bool{}, read: map[string]string{},
 		listNewRuns: func(ctx context.Context) ([]objectstore.Info, error) {
-			return objects.List(ctx, layout.RunFolder.Prefix())
+			return objects.List(ctx, layout.RunFolder.Prefix(), objectstore.Bounds{})
 		},
 	}
 }
@@ -93,7 +93,7 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 	if err != nil {
 		return nil, err
 	}
-	infos, err := objects.List(ctx, "")
+	infos, err := objects.List(ctx, "", objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the state bucket: %w", err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -43,7 +44,7 @@ func TestARunWaitsForApprovalWithoutALockAndThenDeploysThePlan(t *testing.T) {
 		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Caller: "ann@laptop", Commit: "0123abc", Options: request.Options{Tags: map[string]string{"k": "a value"}}})
 		c.waiting(id)
 		time.Sleep(20 * time.Hour)
-		equal(c, 0, len(must(c.objects.List(c.Context(), "cdkd/web/"))(c)), "state files and locks while the run waits: %v")
+		equal(c, 0, len(must(c.objects.List(c.Context(), "cdkd/web/", objectstore.Bounds{}))(c)), "state files and locks while the run waits: %v")
 		equal(c, 0, len(must(c.engine.Dead(c.Context()))(c)), "runs taken for dead: %v")
 
 		for _, verdict := range []string{"", approval.Approve, approval.Reject} {

@@ -69,7 +69,7 @@ func (c *company) requestApp(who string, a guardedApp) string {
 func (c *company) stackFiles() map[string]string {
 	files := map[string]string{}
 	for _, prefix := range []string{"cdkd/", "slipway/stacks/", "slipway/groups/"} {
-		for _, info := range must(c.objects.List(c.Context(), prefix))(c) {
+		for _, info := range must(c.objects.List(c.Context(), prefix, objectstore.Bounds{}))(c) {
 			if !strings.Contains(info.Key, "/deployments/") {
 				files[info.Key] = info.ETag
 			}

@@ -248,7 +248,7 @@ func TestTheLatestDeployWinsOverOneThatAnEarlierReleaseLeftWaiting(t *testing.T)
 			inCompany(t, 1000, guardedBy(byOps), func(c *company) {
 				older := c.waitingMerge("old", "web")
 				time.Sleep(16 * time.Hour)
-				lists := must(c.objects.List(c.Context(), layout.LatestDeploys.Prefix()))(c)
+				lists := must(c.objects.List(c.Context(), layout.LatestDeploys.Prefix(), objectstore.Bounds{}))(c)
 				equal(c, nil, c.objects.Delete(c.Context(), lists[0].Key, objectstore.Condition{}), "deleting the list: %v")
 				newer := c.waitingMerge("new", "web")
 				c.waiting(older)

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -150,7 +151,7 @@ func TestEveryAnnouncedUploadEndsInARun(t *testing.T) {
 		c.succeeds(unstarted)
 		equal(c, "inbox/ci", c.fails(crashed, "Runtime.ExitError: signal: killed").Audit.Principal, "requester: %v")
 		must(c.engine.Sweep(c.Context()))(c)
-		equal(c, 0, len(must(c.objects.List(c.Context(), inboxnotice.Prefix))(c)), "notices left: %v")
+		equal(c, 0, len(must(c.objects.List(c.Context(), inboxnotice.Prefix, objectstore.Bounds{}))(c)), "notices left: %v")
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -80,7 +81,7 @@ func TestAStackThatBroadensWhenItIsPlannedAgainStopsAndAsks(t *testing.T) {
 					equal(c, stack, asking.Stack.Name, "the stack that asks: %v")
 					c.hasVersion(stack, before)
 					empty(c, c.queueEntries(), "the queue has %+v")
-					empty(c, must(c.objects.List(c.Context(), c.states.LockKey(stack, region)))(c), "the stack has the lock %v")
+					empty(c, must(c.objects.List(c.Context(), c.states.LockKey(stack, region), objectstore.Bounds{}))(c), "the stack has the lock %v")
 					c.refusesReview(ann, asking.RunID, approval.Approve, "does not name")
 
 					decided := time.Now()

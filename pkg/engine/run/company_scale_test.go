@@ -59,13 +59,12 @@ func metered(c *company) *meteredCompany {
 		return do(paged)
 	}))
 	e.States.Objects = e.Objects
-	e.Log = c.guard().RunLog(struct {
-		intercept.RunLog
-		runlog.Forgetter
-	}{func(call intercept.Call, do func(runlog.Store) error) error {
-		m.count("run log " + call.Name)
+	e.Log = c.guard().RunLog(intercept.RunLog(func(call intercept.Call, do func(runlog.Store) error) error {
+		if !strings.HasPrefix(call.Name, "forget") { // One such call stands for any number of requests.
+			m.count("run log " + call.Name)
+		}
 		return do(c.log)
-	}, c.log})
+	}))
 	e.Executions = m
 	e.Roles = c.hosted
 	e.Start = func(ctx context.Context, name string, input []byte) error {

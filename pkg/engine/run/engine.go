@@ -57,8 +57,6 @@ type Engine struct {
 	CloudFormation cfn.Connector
 	// CustomCleaner deletes the response of a custom resource's handler once its result is recorded. It may be nil.
 	CustomCleaner provider.Cleaner
-	// UncachedHeader reads a run's header from the store, past the cache in Log. It is needed only if Log has a cache.
-	UncachedHeader func(ctx context.Context, runID string) (runlog.Header, error)
 	// Roles checks that the stacks' roles can be assumed. It is nil where stacks have no roles.
 	Roles acting.Roles
 	// AssetTargets checks that the buckets and repositories of assets exist. It is nil where publishing creates them.

@@ -47,7 +47,7 @@ func TestARunWhoseTicketWasTakenKeepsItsPlace(t *testing.T) {
 	second := w.submitDeploy(line(), waits(600)).waitIn()
 	third := w.submitDeploy(line(), waits(600)).waitIn()
 	w.finishOnly(first)
-	infos, err := w.objects.List(t.Context(), w.states.QueuePrefix("App", region))
+	infos, err := w.objects.List(t.Context(), w.states.QueuePrefix("App", region), objectstore.Bounds{})
 	if err != nil || len(infos) != 2 {
 		t.Fatalf("%d wait, %v", len(infos), err)
 	}

@@ -142,7 +142,7 @@ func (s *stores) unlock(stack string) {
 // queued are the tickets of the runs that wait for the stack, in order.
 func (s *stores) queued() (keys []string) {
 	s.Helper()
-	for _, i := range must(s.objects.List(s.Context(), s.states.QueuePrefix("App", region)))(s) {
+	for _, i := range must(s.objects.List(s.Context(), s.states.QueuePrefix("App", region), objectstore.Bounds{}))(s) {
 		keys = append(keys, i.Key)
 	}
 	return keys

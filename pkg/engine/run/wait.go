@@ -158,7 +158,7 @@ func (e *Engine) wakeFollowers(ctx context.Context, h runlog.Header) {
 	}
 	wake := func() {
 		prefix := layout.Follower.Prefix(h.RunID)
-		infos, err := e.Objects.List(ctx, prefix)
+		infos, err := e.Objects.List(ctx, prefix, objectstore.Bounds{})
 		if err != nil {
 			e.logger().WarnContext(ctx, "the runs that wait for a run could not be listed", "run", h.RunID, "error", err)
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -146,7 +147,7 @@ func TestADestroyNeedsNoTemplate(t *testing.T) {
 	if err != nil || got.Stacks[0].TemplateKey != "" || got.Stacks[0].Parameters != nil {
 		t.Errorf("got the error %v and the request %s, want no template and no parameters", err, asJSON(t, got))
 	}
-	if kept, err := d.Engine.Objects.List(t.Context(), "slipway/"); err != nil || len(kept) > 0 {
+	if kept, err := d.Engine.Objects.List(t.Context(), "slipway/", objectstore.Bounds{}); err != nil || len(kept) > 0 {
 		t.Errorf("kept are %v, %v", kept, err)
 	}
 }
@@ -159,7 +160,7 @@ func TestNoEchoParametersNeedAVault(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "the parameters of stack A") {
 		t.Errorf("it says %v", err)
 	}
-	if kept, err := d.Engine.Objects.List(t.Context(), "slipway/"); err != nil || len(kept) > 0 {
+	if kept, err := d.Engine.Objects.List(t.Context(), "slipway/", objectstore.Bounds{}); err != nil || len(kept) > 0 {
 		t.Errorf("kept are %v, %v", kept, err)
 	}
 }

@@ -109,7 +109,5 @@ func cacheObjects(e *run.Engine, bytes int) {
 }
 
 func cacheRuns(e *run.Engine, memory *carried.Memory, clk clock.Clock) {
-	log := &carried.Log{Store: e.Log, Memory: memory, Clock: clk}
-	e.Log = log
-	e.UncachedHeader = log.Standing
+	e.Log = &carried.Log{Store: e.Log, Memory: memory, Clock: clk}
 }

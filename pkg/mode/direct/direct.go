@@ -219,7 +219,7 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 	return wiring.New(wiring.Config{
 		Mode:    wiring.Direct{Runs: memory, Background: p.writeBehind.Do},
 		Objects: p.writeBehind,
-		Log:     &objects.Store{Objects: p.writeBehind, Clock: clk},
+		Log:     &objects.Store{Objects: p.writeBehind, Behind: p.writeBehind, Clock: clk},
 		Sealer:  sealer,
 		Clock:   clk,
 		Logger:  logger,

@@ -104,7 +104,7 @@ func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32, wa
 		if requests.Load() > mostRequests || trips > mostTrips || assets.Load() != 1 {
 			t.Errorf("%d requests (at most %d), %d in a row (at most %d), %d assets", requests.Load(), mostRequests, trips, mostTrips, assets.Load())
 		}
-		stored, err := p.bucket.List(t.Context(), "")
+		stored, err := p.bucket.List(t.Context(), "", objectstore.Bounds{})
 		if err != nil || slices.ContainsFunc(stored, func(o objectstore.Info) bool { return strings.Contains(o.Key, plan) }) {
 			t.Errorf("the plan's run %s is stored: %+v, %v", plan, stored, err)
 		}

@@ -200,7 +200,7 @@ func (s *executions) list(ctx context.Context, q asl.Query) ([]asl.Execution, er
 	if q.Status == asl.StatusRunning {
 		file = layout.Running
 	}
-	infos, err := s.objects.List(ctx, file.Prefix())
+	infos, err := s.objects.List(ctx, file.Prefix(), objectstore.Bounds{})
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ type lostResponseStore struct {
 
 func (f *lostResponseStore) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	etag, err := f.Store.Put(ctx, key, body, cond)
-	if err == nil && cond != (objectstore.Condition{}) && f.n.Add(1)%2 == 0 {
+	if err == nil && cond.HasPrecondition() && f.n.Add(1)%2 == 0 {
 		return f.Store.Put(ctx, key, body, cond)
 	}
 	return etag, err
@@ -88,7 +88,7 @@ func TestAnotherProcessCanSeeAndEndARunningExecution(t *testing.T) {
 	if running, err = here.List(t.Context(), asl.Query{Status: asl.StatusRunning}); err != nil || len(running) != 0 {
 		t.Errorf("%v run, %v", running, err)
 	}
-	if left, err := b.List(t.Context(), "slipway/log/running/"); err != nil || len(left) != 0 {
+	if left, err := b.List(t.Context(), "slipway/log/running/", objectstore.Bounds{}); err != nil || len(left) != 0 {
 		t.Errorf("got the markers %v and error %v, want none", left, err)
 	}
 }

@@ -76,7 +76,7 @@ func TestAProcessIsAliveWhileItSendsHeartbeatsDespiteClockSkew(t *testing.T) {
 	if err := errors.Join(one.Close(t.Context()), other.Close(t.Context())); err != nil {
 		t.Error(err)
 	}
-	if left, err := b.List(t.Context(), "slipway/log/processes/"); err != nil || len(left) != 0 {
+	if left, err := b.List(t.Context(), "slipway/log/processes/", objectstore.Bounds{}); err != nil || len(left) != 0 {
 		t.Errorf("%v, %v", left, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
@@ -72,7 +73,7 @@ func TestADeployWithoutChangesTakesThreeRoundTripsAndIsRecorded(t *testing.T) {
 				layout.LogOpen.Prefix(): 0, layout.Running.Prefix(): 0, layout.Request.Key(h.RunID): 1,
 				"cdkd/App/eu-west-1/deployments/2": min(earlier+1, state.KeptDeployments),
 			} {
-				if list, err := p.bucket.List(t.Context(), prefix); err != nil || len(list) != want {
+				if list, err := p.bucket.List(t.Context(), prefix, objectstore.Bounds{}); err != nil || len(list) != want {
 					t.Errorf("%s has %d objects, %v, want %d", prefix, len(list), err, want)
 				}
 			}

@@ -21,7 +21,8 @@ type versionedBucket struct {
 	versions objectstore.Versioned
 }
 
-var _ objectstore.Versioned = (*versionedBucket)(nil)
+// Versioning implements objectstore.Store.
+func (b *versionedBucket) Versioning() objectstore.Versioned { return b }
 
 func (b *versionedBucket) open(ctx context.Context) error {
 	found, err := b.Found(ctx)

@@ -49,7 +49,7 @@ func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 	}
 	for {
 		// Read the run's status without the cache, because it is the background process that updates it.
-		now, err := p.uncachedHeader(ctx, h.RunID)
+		now, err := p.Engine.Log.UncachedHeader(ctx, h.RunID)
 		if err != nil {
 			return fmt.Errorf("reading the header of run %s: %w", h.RunID, err)
 		}
@@ -71,13 +71,4 @@ func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 			return err
 		}
 	}
-}
-
-// uncachedHeader reads a run's header (its status record) from the store, bypassing this process's cache. It uses the same method as the
-// deploy engine does.
-func (p *Plane) uncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
-	if p.Engine.UncachedHeader != nil {
-		return p.Engine.UncachedHeader(ctx, runID)
-	}
-	return runlog.Standing(ctx, p.Engine.Log, runID)
 }

@@ -122,7 +122,7 @@ func (a accounts) wantValues(account, region string, want ...string) {
 func (a accounts) wantState(want ...string) {
 	a.Helper()
 	var got []string
-	for _, info := range must(a.plane.Engine.Objects.List(a.Context(), ""))(a.T) {
+	for _, info := range must(a.plane.Engine.Objects.List(a.Context(), "", objectstore.Bounds{}))(a.T) {
 		if key, ok := strings.CutSuffix(info.Key, "/state.json"); ok {
 			got = append(got, strings.TrimPrefix(key, "cdkd/"))
 		} else if strings.HasSuffix(info.Key, "/lock.json") || strings.HasPrefix(info.Key, "_cdkd-registry/") {

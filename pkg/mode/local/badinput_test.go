@@ -197,7 +197,7 @@ func checkRejected(t *testing.T, h runlog.Header, logicalID, path string, says [
 // stackFiles returns the ETags of everything that is stored for a stack.
 func stackFiles(t *testing.T, p *Plane, stack string) map[string]string {
 	t.Helper()
-	infos := must(p.engine.Objects.List(context.Background(), ""))(t)
+	infos := must(p.engine.Objects.List(context.Background(), "", objectstore.Bounds{}))(t)
 	out := map[string]string{}
 	for _, i := range infos {
 		if strings.Contains(i.Key, "/"+stack+"/") {

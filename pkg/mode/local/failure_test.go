@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -136,7 +137,7 @@ func deployWith(t *testing.T, p *Plane, asm *assembly.Assembly, opts request.Opt
 // (additional data about the stack).
 func leftOver(t *testing.T, p *Plane, stack string) []string {
 	t.Helper()
-	infos := must(p.engine.Objects.List(context.Background(), ""))(t)
+	infos := must(p.engine.Objects.List(context.Background(), "", objectstore.Bounds{}))(t)
 	var out []string
 	for _, i := range infos {
 		if strings.Contains(i.Key, "/"+stack+"/") && !strings.HasSuffix(i.Key, "/state.json") && !strings.Contains(i.Key, "/deployments/") &&

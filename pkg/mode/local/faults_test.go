@@ -280,6 +280,15 @@ func (s *tracedLog) PutOp(ctx context.Context, runID string, in runlog.Status, o
 	return out, err
 }
 
+func (s *tracedLog) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	return runlog.PutEach(ctx, s, runID, in, ops)
+}
+
+func (s *tracedLog) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, _ runlog.Event) (runlog.Op, bool, error) {
+	stored, err := s.PutOp(ctx, runID, in, op)
+	return stored, false, err
+}
+
 func (s *tracedLog) Append(ctx context.Context, events ...runlog.Event) error {
 	err := s.Store.Append(ctx, events...)
 	if err == nil && len(events) > 0 {

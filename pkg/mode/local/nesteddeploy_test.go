@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -241,7 +242,7 @@ func TestASecretReachesANestedStackAndNothingElse(t *testing.T) {
 		t.Helper()
 		asm := app(note)
 		h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy, Parameters: given(asm, map[string]string{"Secret": secret})})
-		for _, info := range must(p.engine.Objects.List(context.Background(), ""))(t) {
+		for _, info := range must(p.engine.Objects.List(context.Background(), "", objectstore.Bounds{}))(t) {
 			body := must(p.engine.Objects.Get(context.Background(), info.Key))(t).Body
 			if strings.Contains(string(body), one) || strings.Contains(string(body), other) {
 				t.Errorf("%s has the secret", info.Key)

@@ -135,7 +135,7 @@ func TestAStackWhoseLastRunIsOfANewerFormatIsLeftAlone(t *testing.T) {
 // changed.
 func changeObject(t *testing.T, store objectstore.Store, h runlog.Header, part string, change func([]byte) []byte) string {
 	t.Helper()
-	infos := must(store.List(t.Context(), "slipway/"))(t)
+	infos := must(store.List(t.Context(), "slipway/", objectstore.Bounds{}))(t)
 	changed := ""
 	for _, info := range infos {
 		if !strings.Contains(info.Key, h.RunID+part) {

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -260,7 +261,7 @@ func rawRows(t *testing.T, dir, file string, columns map[string]string) map[stri
 // checked.
 func rawObjects(t *testing.T, p *Plane, kind string) int {
 	t.Helper()
-	infos, err := p.engine.Objects.List(context.Background(), "")
+	infos, err := p.engine.Objects.List(context.Background(), "", objectstore.Bounds{})
 	if err != nil {
 		t.Fatal(err)
 	}

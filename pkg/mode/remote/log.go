@@ -32,6 +32,11 @@ func (f callerLog) Header(ctx context.Context, runID string) (h runlog.Header, e
 	return h, err
 }
 
+// UncachedHeader implements runlog.Store.
+func (f callerLog) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return f.Header(ctx, runID)
+}
+
 // unmasked returns a failure in AWS's words if this caller has requested the run, and otherwise as it is.
 func (f callerLog) unmasked(ctx context.Context, runID string, failure *runlog.Failure) *runlog.Failure {
 	if failure == nil || !strings.Contains(failure.Detail, secret.Mask) {
@@ -112,6 +117,11 @@ func (f callerLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
+// OpsByID implements runlog.Store. It returns all operations of the run.
+func (f callerLog) OpsByID(ctx context.Context, runID string, _ []string) ([]runlog.Op, error) {
+	return f.Ops(ctx, runID)
+}
+
 // Op implements runlog.Store.
 func (f callerLog) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
 	ops, err := f.Ops(ctx, runID)
@@ -181,6 +191,8 @@ func (unreachable) Delete(context.Context, string, objectstore.Condition) error 
 	return ErrUnreachable()
 }
 
-func (unreachable) List(context.Context, string) ([]objectstore.Info, error) {
+func (unreachable) List(context.Context, string, objectstore.Bounds) ([]objectstore.Info, error) {
 	return nil, ErrUnreachable()
 }
+
+func (unreachable) Versioning() objectstore.Versioned { return nil }

@@ -123,7 +123,7 @@ func (w *world) checkNoSecret() {
 			w.Errorf("the upload %s holds the secret", key)
 		}
 	}
-	infos, err := w.plane.Engine.Objects.List(w.ctx, "")
+	infos, err := w.plane.Engine.Objects.List(w.ctx, "", objectstore.Bounds{})
 	if err != nil {
 		w.Fatal(err)
 	}

@@ -251,8 +251,8 @@ func (s countedObjects) Get(ctx context.Context, key string) (objectstore.Object
 }
 
 // List also counts the keys, because a longer list needs more pages.
-func (s countedObjects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	infos, err := s.Store.List(ctx, prefix)
+func (s countedObjects) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
+	infos, err := s.Store.List(ctx, prefix, bounds)
 	s.requests.Add(int64(1 + len(infos)))
 	return infos, err
 }

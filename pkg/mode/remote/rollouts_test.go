@@ -170,7 +170,7 @@ func TestThePolicyNamesTheApproversOfARollout(t *testing.T) {
 	s.refused(s.rolloutsAs(mallory).Cancel(s.ctx, s.order.ID, "m"), "is for stack web-app")
 	s.must(s.approve(boss))
 	reported := string(toJSON(t, s.advanceTo("SUCCEEDED", 2)))
-	infos, err := s.plane.Engine.Objects.List(s.ctx, "")
+	infos, err := s.plane.Engine.Objects.List(s.ctx, "", objectstore.Bounds{})
 	s.must(err)
 	for _, info := range infos {
 		obj, _ := s.plane.Engine.Objects.Get(s.ctx, info.Key)

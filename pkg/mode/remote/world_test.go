@@ -160,7 +160,7 @@ func (w *world) events(runID string) []runlog.Event {
 // stateKeys returns the keys of the stacks' state files.
 func (w *world) stateKeys() []string {
 	w.Helper()
-	infos, err := w.plane.Engine.Objects.List(w.ctx, "cdkd/")
+	infos, err := w.plane.Engine.Objects.List(w.ctx, "cdkd/", objectstore.Bounds{})
 	if err != nil {
 		w.Fatal(err)
 	}

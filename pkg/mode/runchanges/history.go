@@ -115,6 +115,14 @@ func (h *History) Header(ctx context.Context, runID string) (runlog.Header, erro
 	return h.Store.Header(ctx, runID)
 }
 
+// UncachedHeader implements runlog.Store.
+func (h *History) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	if h.IsDirect(runID) {
+		return h.Header(ctx, runID) // The run has finished, so its header can't be stale.
+	}
+	return h.Store.UncachedHeader(ctx, runID)
+}
+
 // Events implements runlog.Store.
 func (h *History) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
 	if !h.IsDirect(runID) {
@@ -131,6 +139,11 @@ func (h *History) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	}
 	run, err := h.details(ctx, runID)
 	return slices.Clone(run.Ops), err
+}
+
+// OpsByID implements runlog.Store. It returns all operations of the run.
+func (h *History) OpsByID(ctx context.Context, runID string, _ []string) ([]runlog.Op, error) {
+	return h.Ops(ctx, runID)
 }
 
 // ListRuns implements runlog.Store. The filter's limit applies only to the control plane's runs, so that the callers' own queries, which

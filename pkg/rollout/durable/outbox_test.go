@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 func TestT69ALongErrorIsCutToWhatTheReceiverTakes(t *testing.T) {
@@ -66,7 +67,7 @@ func TestTheTokenIsNeverStoredInPlainText(t *testing.T) {
 		w.must(err)
 		all, err := format.Marshal([]any{events, history})
 		w.must(err)
-		infos, err := w.engine.Runs.Objects.List(ctx, "")
+		infos, err := w.engine.Runs.Objects.List(ctx, "", objectstore.Bounds{})
 		w.must(err)
 		for _, info := range infos {
 			obj, _ := w.engine.Runs.Objects.Get(ctx, info.Key)

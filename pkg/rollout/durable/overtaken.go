@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // With "supersede: true" in its flow, a step that waits for its requireApproval is overtaken once a newer rollout, other than a revert,
@@ -100,7 +101,7 @@ func (t *turn) endOvertaken(ctx context.Context, w Work) {
 		return
 	}
 
-	infos, err := t.Runs.Objects.List(ctx, openPrefix)
+	infos, err := t.Runs.Objects.List(ctx, openPrefix, objectstore.Bounds{})
 	for _, info := range infos {
 		if id := strings.TrimPrefix(info.Key, openPrefix); id != t.order.ID {
 			err = errors.Join(err, t.endIfOvertaken(ctx, id, w))

@@ -54,7 +54,7 @@ func (e *Engine) updateRecord(ctx context.Context, stack addrs.StackRef, change 
 }
 
 func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
-	infos, err := e.Runs.Objects.List(ctx, layout.RolloutVersions.Prefix())
+	infos, err := e.Runs.Objects.List(ctx, layout.RolloutVersions.Prefix(), objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the versions of stacks: %w", err)
 	}
@@ -132,7 +132,7 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 		needed[v.ID] = true
 	}
 	for _, id := range slices.DeleteFunc(old, func(id string) bool { return needed[id] }) {
-		infos, err := e.Runs.Objects.List(ctx, layout.RolloutFolder.Key(id))
+		infos, err := e.Runs.Objects.List(ctx, layout.RolloutFolder.Key(id), objectstore.Bounds{})
 		if err == nil && !slices.ContainsFunc(infos, func(info objectstore.Info) bool { return info.LastModified.After(before) }) {
 			err = versions.StoreOf(e.Runs).Delete(ctx, id)
 		}
@@ -176,7 +176,7 @@ func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
 
 // openOrders returns the definitions of the unfinished rollouts.
 func (e *Engine) openOrders(ctx context.Context) ([]*spec.Order, error) {
-	infos, err := e.Runs.Objects.List(ctx, openPrefix)
+	infos, err := e.Runs.Objects.List(ctx, openPrefix, objectstore.Bounds{})
 	if err != nil {
 		return nil, err
 	}

@@ -226,7 +226,7 @@ type replayLog struct {
 func loadReplayLog(ctx context.Context, objects objectstore.Store, rollout, writer string) (*replayLog, error) {
 	j := &replayLog{objects: objects, rollout: rollout, writer: writer}
 	prefix := layout.RolloutJournal.Prefix(rollout)
-	infos, err := objects.List(ctx, prefix)
+	infos, err := objects.List(ctx, prefix, objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", prefix, err)
 	}

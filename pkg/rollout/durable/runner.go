@@ -102,7 +102,7 @@ func (e *Engine) Reconcile(ctx context.Context, id string) error {
 // Sweep calls Reconcile for each open rollout that has events in this engine's run log. Rollouts without such events were started with
 // --direct or by another control plane that shares the state bucket. Sweep continues after an error.
 func (e *Engine) Sweep(ctx context.Context) error {
-	infos, err := e.Runs.Objects.List(ctx, openPrefix)
+	infos, err := e.Runs.Objects.List(ctx, openPrefix, objectstore.Bounds{})
 	for _, info := range infos {
 		id := strings.TrimPrefix(info.Key, openPrefix)
 		events, failed := e.log().Events(ctx, id, 0)

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -181,7 +182,7 @@ func (w *world) ends(how, message string) eventlog.Summary {
 	if f := s.Failure; s.Status != how && (s.Status != "FAILED" || !strings.HasSuffix(f.Reason, ".reason."+how) || !strings.Contains(f.Error, message)) {
 		w.t.Fatalf("it is %s, %+v; want %s: %s", s.Status, f, how, message)
 	}
-	if open, _ := w.engine.Runs.Objects.List(w.t.Context(), openPrefix); len(open) > 0 {
+	if open, _ := w.engine.Runs.Objects.List(w.t.Context(), openPrefix, objectstore.Bounds{}); len(open) > 0 {
 		w.t.Error("its secrets are left")
 	}
 	return s

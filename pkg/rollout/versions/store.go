@@ -175,7 +175,7 @@ func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) 
 
 // StoredBefore returns the sorted IDs of the versions for which any object was stored before the given time.
 func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string, err error) {
-	infos, err := s.Objects.List(ctx, StorePrefix)
+	infos, err := s.Objects.List(ctx, StorePrefix, objectstore.Bounds{})
 	for _, info := range infos {
 		if info.LastModified.Before(before) {
 			id, _, _ := strings.Cut(strings.TrimPrefix(info.Key, StorePrefix), "/")
@@ -191,7 +191,7 @@ func (s Store) Delete(ctx context.Context, id string) error {
 	if err := s.Objects.Delete(ctx, manifestKey(id), objectstore.Condition{}); err != nil {
 		return err
 	}
-	infos, err := s.Objects.List(ctx, layout.KeptFolder.Key(id))
+	infos, err := s.Objects.List(ctx, layout.KeptFolder.Key(id), objectstore.Bounds{})
 	for _, info := range infos {
 		err = errors.Join(err, s.Objects.Delete(ctx, info.Key, objectstore.Condition{}))
 	}

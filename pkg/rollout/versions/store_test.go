@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -82,7 +83,7 @@ func TestAVersionIsEncryptedAndCanBeDeleted(t *testing.T) {
 		t.Errorf("another key reads the parameters: %v", err)
 	}
 	must(t, s.Delete(t.Context(), "1"))
-	left, _ := s.Objects.List(t.Context(), "")
+	left, _ := s.Objects.List(t.Context(), "", objectstore.Bounds{})
 	if _, err := s.Extract(t.Context(), "1", t.TempDir(), true); !errors.Is(err, ErrAbsent) || len(left) > 0 {
 		t.Errorf("after its deletion: %v, %v", err, left)
 	}

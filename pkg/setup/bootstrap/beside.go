@@ -64,7 +64,7 @@ func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, asse
 		return nil, err
 	}
 	objects := &store.Store{Client: store.NewClient(cfg, assets.Region), Bucket: assets.Name, Owner: assets.Account}
-	infos, err := objects.List(ctx, "")
+	infos, err := objects.List(ctx, "", objectstore.Bounds{})
 	if awscall.Code(err) == "NoSuchBucket" {
 		return nil, nil
 	}

@@ -152,7 +152,7 @@ func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (a
 	if account != "" {
 		prefix += account + "/" + name
 	}
-	infos, err := objectstore.List(ctx, b.shared.Objects, prefix, objectstore.Bounds{Delimiter: layout.HistoryDelimiter})
+	infos, err := b.shared.Objects.List(ctx, prefix, objectstore.Bounds{Delimiter: layout.HistoryDelimiter})
 	if err != nil {
 		return nil, nil, fmt.Errorf("listing the stacks of other accounts: %w", err)
 	}

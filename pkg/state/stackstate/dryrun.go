@@ -34,3 +34,6 @@ func (s *readOnly) Delete(context.Context, string, objectstore.Condition) error 
 	s.writeAttempted.Store(true)
 	return errUnlocked
 }
+
+// Versioning implements objectstore.Store. It hides the versions, because a caller could delete them.
+func (*readOnly) Versioning() objectstore.Versioned { return nil }

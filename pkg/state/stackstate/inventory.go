@@ -44,7 +44,7 @@ type AccountCache struct {
 // have no account prefix, Inventory finds the account in the stack's sidecar (the metadata file that accompanies the state). It reads the
 // state only if the sidecar records no account. The cache may be nil.
 func (b Bucket) Inventory(ctx context.Context, cache *AccountCache) ([]Listed, error) {
-	infos, err := b.shared.Objects.List(ctx, b.Prefix()+"/")
+	infos, err := b.shared.Objects.List(ctx, b.Prefix()+"/", objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the stacks: %w", err)
 	}
@@ -82,7 +82,7 @@ func (l Listed) rank() int {
 
 // Family returns this stack and the stacks that are nested in it, ordered by name. It only lists keys, and reads no file.
 func (f Files) Family(ctx context.Context) ([]Listed, error) {
-	infos, err := f.store.Objects.List(ctx, f.Prefix()+"/"+f.Name)
+	infos, err := f.store.Objects.List(ctx, f.Prefix()+"/"+f.Name, objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing the files of stack %s: %w", f.Name, err)
 	}

@@ -21,12 +21,12 @@ type listedOnce struct {
 	byPrefix sync.Map
 }
 
-// List implements objectstore.Store.
-func (s *listedOnce) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+// List implements objectstore.Store. A later listing of a prefix has only the keys that were within the bounds of the first one.
+func (s *listedOnce) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	if known, ok := s.byPrefix.Load(prefix); ok {
-		return slices.Clone(known.([]objectstore.Info)), nil
+		return bounds.Apply(prefix, slices.Clone(known.([]objectstore.Info))), nil
 	}
-	infos, err := s.Store.List(ctx, prefix)
+	infos, err := s.Store.List(ctx, prefix, bounds)
 	if err == nil {
 		s.byPrefix.Store(prefix, slices.Clone(infos))
 	}

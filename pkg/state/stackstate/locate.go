@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -211,7 +212,7 @@ func (b Bucket) sharedAccount(ctx context.Context, name, region string) (account
 // first deploy is rolled back.
 func (b Bucket) nestedAccount(ctx context.Context, name, region string) (string, error) {
 	base := keyBase(b.shared, (*state.Store).SidecarKey)
-	infos, err := b.shared.Objects.List(ctx, base+name+"~")
+	infos, err := b.shared.Objects.List(ctx, base+name+"~", objectstore.Bounds{})
 	if err != nil {
 		return "", fmt.Errorf("listing the nested stacks of stack %s: %w", name, err)
 	}

@@ -189,7 +189,7 @@ func (m move) read(ctx context.Context) (files []movedFile, stacks []string, err
 	for _, key := range []func(*state.Store, string, string) string{(*state.Store).StateKey, (*state.Store).SidecarKey} {
 		oldBase := keyBase(from.store, key)
 		newBase := keyBase(to.store, key)
-		infos, err := from.store.Objects.List(ctx, oldBase+from.Name)
+		infos, err := from.store.Objects.List(ctx, oldBase+from.Name, objectstore.Bounds{})
 		if err != nil {
 			return nil, nil, fmt.Errorf("listing the files of stack %s: %w", from.Name, err)
 		}
@@ -253,7 +253,7 @@ func (m move) copyFile(ctx context.Context, f movedFile) error {
 		return err
 	}
 	// The original is deleted next, so the copy must not be left to a background write.
-	_, err = to.store.Objects.Put(objectstore.Durable(ctx), f.to, f.Body, objectstore.Condition{IfNoneMatch: absent, IfMatch: current.ETag})
+	_, err = to.store.Objects.Put(ctx, f.to, f.Body, objectstore.Condition{IfNoneMatch: absent, IfMatch: current.ETag, Durable: true})
 	return err
 }
 

@@ -74,7 +74,7 @@ func (f fixture) lock(stack addrs.StackRef, runID string) runlog.Header {
 }
 
 func (f fixture) contents() map[string]string {
-	infos, err := f.store.Objects.List(f.Context(), "")
+	infos, err := f.store.Objects.List(f.Context(), "", objectstore.Bounds{})
 	f.check(err)
 	all := map[string]string{}
 	for _, info := range infos {

@@ -43,7 +43,7 @@ type Snapshot struct {
 // History lists the versions of the stack's files. It returns diagnostics if there are no versions, or if the caller lacks permission to
 // list them.
 func (f Files) History(ctx context.Context) (*History, error) {
-	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
+	h := &History{files: f, bucket: f.store.Objects.Versioning(), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
 		stack := addrs.StackRef{Account: f.Account, Region: f.Region, Name: f.Name}
 		return nil, h.errorDiagnostics("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",

@@ -32,7 +32,7 @@ type ErasingStore struct {
 // Delete implements Store. Use it only for unconditional deletes. It deletes the object's versions first, and then the object.
 // In the opposite order, a crash could leave behind versions of a key that no longer appears in listings.
 func (s *ErasingStore) Delete(ctx context.Context, key string, cond Condition) error {
-	if bucket := VersionsOf(s.Store); bucket != nil && s.Failure == nil {
+	if bucket := s.Versioning(); bucket != nil && s.Failure == nil {
 		s.Failure = EraseVersions(ctx, bucket, key)
 	}
 	return s.Store.Delete(ctx, key, cond)

@@ -1,7 +1,6 @@
 package objectstore
 
 import (
-	"context"
 	"slices"
 	"strings"
 )
@@ -19,32 +18,24 @@ type Bounds struct {
 	Limit int
 }
 
-type boundsKey struct{}
-
-// List returns the objects below a prefix that are within the bounds, in the order of their keys.
-func List(ctx context.Context, store Store, prefix string, b Bounds) ([]Info, error) {
-	infos, err := store.List(WithBounds(ctx, b), prefix)
-	if err != nil {
-		return nil, err
-	}
+// Apply removes the objects that are outside the bounds from a sorted listing of prefix. It modifies infos.
+func (b Bounds) Apply(prefix string, infos []Info) []Info {
 	infos = slices.DeleteFunc(infos, func(info Info) bool {
-		return info.Key <= b.After || b.FolderOf(info.Key) != "" || b.Delimiter != "" && strings.Contains(info.Key[len(prefix):], b.Delimiter)
+		delimited := b.Delimiter != "" && strings.Contains(info.Key[len(prefix):], b.Delimiter)
+		return delimited || info.Key <= b.After || b.FolderOf(info.Key) != ""
 	})
+
 	if b.Limit > 0 && len(infos) > b.Limit {
-		infos = infos[:b.Limit]
+		return infos[:b.Limit]
 	}
-	return infos, nil
+	return infos
 }
 
-// WithBounds stores the filters for an object listing in ctx. A store that wraps another one uses it to widen them.
-func WithBounds(ctx context.Context, b Bounds) context.Context {
-	return context.WithValue(ctx, boundsKey{}, b)
-}
-
-// BoundsOf returns the filters for an object listing that [List] has stored in ctx. An object store calls BoundsOf in its own List method,
-// so that it can skip the unwanted keys.
-func BoundsOf(ctx context.Context) Bounds {
-	b, _ := ctx.Value(boundsKey{}).(Bounds)
+// Widen returns bounds whose limit, if there is one, allows n more keys. A wrapper that may hide n keys of its store lists with them.
+func (b Bounds) Widen(n int) Bounds {
+	if b.Limit > 0 {
+		b.Limit += n
+	}
 	return b
 }
 

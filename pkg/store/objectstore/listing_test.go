@@ -35,7 +35,7 @@ func TestBoundsGiveTheSameKeysInEveryStoreAndSavePagesInS3(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			pages := 0
 			for _, store := range []objectstore.Store{objects, pagedlist.Objects{Objects: objects, OnPage: func() { pages++ }}} {
-				infos, err := objectstore.List(t.Context(), store, test.prefix, test.bounds)
+				infos, err := store.List(t.Context(), test.prefix, test.bounds)
 				var got []string
 				for _, info := range infos {
 					got = append(got, info.Key)

@@ -17,7 +17,7 @@ type Version struct {
 	Deleted bool
 }
 
-// Versioned is implemented by a store that keeps overwritten and deleted objects, as an S3 bucket with versioning does.
+// Versioned gives access to overwritten and deleted objects, which an S3 bucket with versioning keeps. Store.Versioning returns it.
 type Versioned interface {
 	// Versions returns the versions and delete markers of one key, newest first.
 	Versions(ctx context.Context, key string) ([]Version, error)
@@ -42,19 +42,3 @@ func (e *DeniedError) Error() string { return e.Action + " is denied: " + e.Err.
 
 // Unwrap returns the error of the service.
 func (e *DeniedError) Unwrap() error { return e.Err }
-
-// VersionsOf returns a store's Versioned interface, or nil if the store keeps no versions. It looks through wrappers, such as caches, by
-// calling their method Unwrap() Store. Bypassing a cache is safe, because versions never change. However, the versions don't include a
-// write that a wrapper has not sent yet.
-func VersionsOf(store Store) Versioned {
-	for {
-		if versioned, ok := store.(Versioned); ok {
-			return versioned
-		}
-		wrapper, ok := store.(interface{ Unwrap() Store })
-		if !ok {
-			return nil
-		}
-		store = wrapper.Unwrap()
-	}
-}

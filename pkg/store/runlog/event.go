@@ -146,3 +146,6 @@ func rank(e Event) int {
 
 // FinalWave is the wave number in the IDs of the events that close a run. It makes them sort after all other events (see EventID).
 const FinalWave = 99999
+
+// EndID is the id of the last event of every run.
+func EndID() string { return EventID(FinalWave, "run", RunFinished, 0) }

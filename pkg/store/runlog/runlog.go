@@ -19,11 +19,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -399,11 +401,20 @@ type Filter struct {
 
 // Store keeps the run log. Reads of one run are strongly consistent; ListRuns may lag.
 // Implementations are safe for concurrent use by several processes.
+//
+// There are two exceptions, both for a run that this process has created. Package carried serves its reads from memory, so only
+// UncachedHeader is sure to see another process's fence. With --direct, its writes are stored in the background, and a later call reports
+// their failure. There, UpdateHeader waits if the header has the status SETTLING or the field Moving, because recovery relies on those.
+//
+// A wrapper that embeds a Store and overrides Header, Ops or PutOp does not see the calls of their variants: UncachedHeader, OpsByID, PutOps
+// and PutOpWithEvent. It must override those too.
 type Store interface {
 	// CreateRun stores a new header, or returns ErrExists and changes nothing.
 	CreateRun(ctx context.Context, h Header) (Header, error)
 	// Header returns the header of a run, or ErrNotFound.
 	Header(ctx context.Context, runID string) (Header, error)
+	// UncachedHeader is like Header, but never uses a cached header. Use it for a check that must see a fence that is already stored.
+	UncachedHeader(ctx context.Context, runID string) (Header, error)
 	// UpdateHeader stores h and returns it with its new Version. It returns ErrConflict if h.Version differs from the stored version.
 	UpdateHeader(ctx context.Context, h Header) (Header, error)
 	// ListRuns returns headers, newest first.
@@ -418,14 +429,39 @@ type Store interface {
 	// the version op.Version, or PutOp returns ErrConflict. Version 0 means that no record may exist yet. On success, PutOp returns op with
 	// its new Version.
 	PutOp(ctx context.Context, runID string, in Status, op Op) (Op, error)
+	// PutOps is like PutOp for each of several independent operations, and returns them in their order. If it fails, any of them may have
+	// been written. A store that can't write them together uses [PutEach].
+	PutOps(ctx context.Context, runID string, in Status, ops []Op) ([]Op, error)
+	// PutOpWithEvent is like PutOp, but also appends an event if that needs no further request. If appended is false, the caller must
+	// call Append. The event of a rejected operation is never appended.
+	PutOpWithEvent(ctx context.Context, runID string, in Status, op Op, e Event) (stored Op, appended bool, err error)
 	// Op returns one operation record, or ErrNotFound.
 	Op(ctx context.Context, runID, opID string) (Op, error)
 	// Ops returns every operation record of a run, ordered by id.
 	Ops(ctx context.Context, runID string) ([]Op, error)
+	// OpsByID returns the existing operations with the given IDs, in any order. It may return other operations of the run too.
+	OpsByID(ctx context.Context, runID string, ids []string) ([]Op, error)
 
 	// Append stores events, and ignores an event whose ID the run already has. IDs are deterministic, so a retried step emits no
 	// duplicates.
 	Append(ctx context.Context, events ...Event) error
 	// Events returns a run's events, ordered by ID. It includes only events whose ID is greater than the `after` argument.
 	Events(ctx context.Context, runID, after string) ([]Event, error)
+
+	// ForgetEvents deletes all events of a closed run except the final one, which clients that watch the run wait for. Like Forget, it is
+	// idempotent, and finishes an interrupted deletion.
+	ForgetEvents(ctx context.Context, runID string) error
+	// Forget deletes all data of a closed run. It deletes the header last.
+	Forget(ctx context.Context, h Header) error
+}
+
+// PutEach implements Store.PutOps with concurrent calls of s.PutOp.
+func PutEach(ctx context.Context, s Store, runID string, in Status, ops []Op) ([]Op, error) {
+	return parallel.Map(ops, func(op Op) (Op, error) {
+		stored, err := s.PutOp(ctx, runID, in, op)
+		if err != nil {
+			return stored, fmt.Errorf("recording %s: %w", op.OpID, err)
+		}
+		return stored, nil
+	})
 }

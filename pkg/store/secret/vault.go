@@ -95,7 +95,7 @@ func (v *Vault) Get(ctx context.Context, root, entryID string, into any) error {
 
 // Purge empties the vault of a root run. It is idempotent.
 func (v *Vault) Purge(ctx context.Context, root string) error {
-	infos, err := v.Objects.List(ctx, layout.Secret.Prefix(root))
+	infos, err := v.Objects.List(ctx, layout.Secret.Prefix(root), objectstore.Bounds{})
 	if err != nil {
 		return fmt.Errorf("listing the vault of run %s: %w", root, err)
 	}

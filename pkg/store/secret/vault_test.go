@@ -169,7 +169,7 @@ func TestAVaultKeepsSecretsOfItsRunAndIsEmptied(t *testing.T) {
 		if err := v.Get(ctx, "run-1", entryID, &got); err != nil || got["a"] != "marker" || got["n"] != json.Number("12345678901234567890") {
 			t.Errorf("%s: got %v %v; want the stored value", name, got, err)
 		}
-		infos, err := store.List(ctx, "")
+		infos, err := store.List(ctx, "", objectstore.Bounds{})
 		if err != nil || len(infos) < 2 {
 			t.Fatalf("%s: got %v, %v; want at least 2 objects", name, infos, err)
 		}

@@ -50,42 +50,16 @@ func (e Executor) recordIntent(ctx context.Context, o Invocation, input runstore
 	return runlog.Op{}, err
 }
 
-// eventRecorder is a run log that can write an operation and its event in one request. Any other run log gets the same two writes one
-// after the other.
-type eventRecorder interface {
-	PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, e runlog.Event) (stored runlog.Op, appended bool, err error)
-}
-
-// record writes an operation, and then an event of the given type unless that is empty.
-func (e Executor) record(ctx context.Context, o Invocation, input runstore.OperationInput, op runlog.Op, event runlog.EventType) (stored runlog.Op, err error) {
-	appended := event == ""
-	if log, ok := e.Log.(eventRecorder); ok && !appended {
-		stored, appended, err = log.PutOpWithEvent(ctx, o.RunID, o.RunStatus, op, e.eventOf(ctx, o.RunID, input, op, event))
-	} else {
-		stored, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op)
+// record writes an operation, and an event of the given type unless that is empty.
+func (e Executor) record(ctx context.Context, o Invocation, input runstore.OperationInput, op runlog.Op, eventType runlog.EventType) (runlog.Op, error) {
+	if eventType == "" {
+		return e.Log.PutOp(ctx, o.RunID, o.RunStatus, op)
 	}
+
+	event := e.Events.Complete(runstore.OperationEvent(o.RunID, input, op, eventType), e.Events.Clock.Now())
+	stored, appended, err := e.Log.PutOpWithEvent(ctx, o.RunID, o.RunStatus, op, event)
 	if err == nil && !appended {
-		e.Events.Operation(ctx, o.RunID, input, stored, event)
+		e.Events.Operation(ctx, o.RunID, input, stored, eventType)
 	}
 	return stored, err
-}
-
-// eventOf returns the event that e.Events would write for an operation.
-func (e Executor) eventOf(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op, t runlog.EventType) runlog.Event {
-	var kept keptEvent
-	writer := e.Events
-	writer.Log = &kept
-	writer.Operation(ctx, runID, input, op, t)
-	return kept.event
-}
-
-// keptEvent is a run log that only keeps the event which is appended to it.
-type keptEvent struct {
-	runlog.Store
-	event runlog.Event
-}
-
-func (k *keptEvent) Append(_ context.Context, events ...runlog.Event) error {
-	k.event = events[0]
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // arrival is slipway/runs/{id}/queue.json. It records when a run started to wait for the lock, and when it will give up. It is written
@@ -40,7 +41,7 @@ func runOfTicket(key string) string {
 // position counts the runs that are ahead in the line, and deletes the tickets that are no longer valid. own is the key that this run's
 // ticket has, or would have if it had not been deleted. It is "" for a run that has not started to wait.
 func (l Locker) position(ctx context.Context, r Run) (ahead int, own string, err error) {
-	infos, err := l.Objects.List(ctx, l.States.Of(r.Stack).QueuePrefix())
+	infos, err := l.Objects.List(ctx, l.States.Of(r.Stack).QueuePrefix(), objectstore.Bounds{})
 	if err != nil {
 		return 0, "", fmt.Errorf("listing the runs that wait for stack %s: %w", r.Stack.Name, err)
 	}

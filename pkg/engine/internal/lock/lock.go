@@ -127,7 +127,7 @@ func (l Locker) Waiting(ctx context.Context, result Result) runlog.Waiting {
 // Free reports whether no run holds the lock or waits for it. It returns false if a read fails.
 func (l Locker) Free(ctx context.Context, r Run) bool {
 	ctx = ahead.Read(ctx, l.Objects, l.States.Of(r.Stack).LockKey())
-	line, err := l.Objects.List(ctx, l.States.Of(r.Stack).QueuePrefix())
+	line, err := l.Objects.List(ctx, l.States.Of(r.Stack).QueuePrefix(), objectstore.Bounds{})
 	_, held := l.States.Of(r.Stack).ReadLock(ctx)
 	return err == nil && len(line) == 0 && state.IsNotFound(held)
 }

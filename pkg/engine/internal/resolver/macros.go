@@ -97,7 +97,7 @@ func (r MacroRunner) Discard(ctx context.Context, root string) error {
 	if r.Macros == nil {
 		return nil
 	}
-	infos, err := r.Objects.List(ctx, layout.MacroAttempt.Prefix(root))
+	infos, err := r.Objects.List(ctx, layout.MacroAttempt.Prefix(root), objectstore.Bounds{})
 	if err != nil {
 		return fmt.Errorf("listing the macros of run %s: %w", root, err)
 	}

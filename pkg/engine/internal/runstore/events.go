@@ -32,18 +32,24 @@ func (w EventWriter) Write(ctx context.Context, events ...runlog.Event) {
 	if len(events) == 0 {
 		return
 	}
-	now := w.Clock.Now().UTC()
+	now := w.Clock.Now()
 	for i := range events {
-		events[i] = boundedEvent(events[i])
-		events[i].Version = runlog.EventVersion
-		events[i].Origin = cmp.Or(events[i].Origin, w.Origins[events[i].LogicalID])
-		if events[i].Time.IsZero() {
-			events[i].Time = now
-		}
+		events[i] = w.Complete(events[i], now)
 	}
 	if err := w.Log.Append(ctx, events...); err != nil {
 		w.Logger.WarnContext(ctx, "an event could not be written", "run", events[0].RunID, "error", err)
 	}
+}
+
+// Complete returns an event as Write stores it. The event gets the time now, unless it has one.
+func (w EventWriter) Complete(e runlog.Event, now time.Time) runlog.Event {
+	e = boundedEvent(e)
+	e.Version = runlog.EventVersion
+	e.Origin = cmp.Or(e.Origin, w.Origins[e.LogicalID])
+	if e.Time.IsZero() {
+		e.Time = now.UTC()
+	}
+	return e
 }
 
 // Operation writes the event of one operation.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -18,8 +17,6 @@ type Runs struct {
 	Executions interface {
 		Running(ctx context.Context, name string) (bool, error)
 	}
-	// Uncached, when set, reads a header past the cache in Store.
-	Uncached func(ctx context.Context, runID string) (runlog.Header, error)
 	// Locks, when set, lets Running treat a closed stack run as finished once it has released its lock, even if its execution has not
 	// ended yet.
 	Locks *stackstate.Bucket
@@ -37,14 +34,9 @@ func (r Runs) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	return h, nil
 }
 
-// uncachedHeader reads a run's header from the store, even if this process has cached it. Use it for a check that must see a fence that is
-// already stored.
-func (r Runs) uncachedHeader(ctx context.Context, runID string) (h runlog.Header, err error) {
-	if r.Uncached != nil {
-		h, err = r.Uncached(ctx, runID)
-	} else {
-		h, err = runlog.Standing(ctx, r.Store, runID)
-	}
+// UncachedHeader returns the header of a run as it is stored, even if this process has cached it.
+func (r Runs) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	h, err := r.Store.UncachedHeader(ctx, runID)
 	if err != nil {
 		return h, fmt.Errorf("reading the header of run %s: %w", runID, err)
 	}
@@ -62,25 +54,6 @@ func (r Runs) Operations(ctx context.Context, runID string) (map[string]runlog.O
 		ops[op.OpID] = op
 	}
 	return ops, nil
-}
-
-// batchWriter is a run log that can write several operations with one request (package runlog/dynamo).
-type batchWriter interface {
-	PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error)
-}
-
-// PutOps writes independent operations of an open run, and returns them as they are stored. If it fails, any of them may have been written.
-func (r Runs) PutOps(ctx context.Context, runID string, ops []runlog.Op) ([]runlog.Op, error) {
-	if batches, ok := r.Store.(batchWriter); ok && len(ops) > 1 {
-		return batches.PutOps(ctx, runID, runlog.StatusOpen, ops)
-	}
-	return parallel.Map(ops, func(op runlog.Op) (runlog.Op, error) {
-		stored, err := r.PutOp(ctx, runID, runlog.StatusOpen, op)
-		if err != nil {
-			return stored, fmt.Errorf("recording %s: %w", op.OpID, err)
-		}
-		return stored, nil
-	})
 }
 
 // Running reports whether the execution of a run may still be running.
@@ -114,5 +87,5 @@ func (r Runs) CheckFence(ctx context.Context, h runlog.Header) (runlog.Header, e
 }
 
 func (r Runs) fence(h runlog.Header) stackstate.Fence {
-	return stackstate.Fence{Run: h, Read: r.uncachedHeader}
+	return stackstate.Fence{Run: h, Read: r.UncachedHeader}
 }

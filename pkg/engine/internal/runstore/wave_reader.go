@@ -48,7 +48,7 @@ func (r WaveReader) linkInput(ctx context.Context, runID string, w Wave, head st
 	for _, link := range w.Chains[head][:i] {
 		ids = append(ids, link.Op)
 	}
-	found, err := runlog.Some(ctx, r.Log, runID, ids)
+	found, err := r.Log.OpsByID(ctx, runID, ids)
 	if err != nil {
 		return OperationInput{}, fmt.Errorf("reading the chain of %s in run %s: %w", head, runID, err)
 	}

@@ -15,7 +15,7 @@ type fixedLog struct {
 	ops []runlog.Op
 }
 
-func (l fixedLog) Ops(context.Context, string) ([]runlog.Op, error) { return l.ops, nil }
+func (l fixedLog) OpsByID(context.Context, string, []string) ([]runlog.Op, error) { return l.ops, nil }
 
 func TestTheInputOfALinkNeedsTheEntryOfEveryOperationBeforeIt(t *testing.T) {
 	cache := &WaveCache{}

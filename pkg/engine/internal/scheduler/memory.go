@@ -118,7 +118,7 @@ func (t *Turn) resume(ctx context.Context, p *cachedTurn) error {
 	var ops []runlog.Op
 	var err error
 	if few := len(t.Ops) / 4; len(ids) <= few {
-		ops, err = runlog.Some(ctx, t.Runs.Store, t.Header.RunID, ids)
+		ops, err = t.Runs.OpsByID(ctx, t.Header.RunID, ids)
 	} else {
 		ops, err = t.Runs.Ops(ctx, t.Header.RunID)
 	}

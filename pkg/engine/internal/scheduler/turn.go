@@ -222,7 +222,7 @@ func (t *Turn) putAll(ctx context.Context, ops []runlog.Op) error {
 		ops[i].Epoch = t.Header.Epoch
 		ops[i].Wave = t.Number
 	}
-	stored, err := t.Runs.PutOps(ctx, t.Header.RunID, ops)
+	stored, err := t.Runs.PutOps(ctx, t.Header.RunID, runlog.StatusOpen, ops)
 	if err != nil {
 		return err
 	}

@@ -40,12 +40,11 @@ func PruneEvents(ctx context.Context, s *Session) error {
 	if s.DryRun || len(ids) == 0 {
 		return nil
 	}
-	log, err := runlog.ForgetterOf(s.Planner.Runs.Store)
-	if err := cmp.Or(err, s.Checkpoint(ctx)); err != nil {
+	if err := s.Checkpoint(ctx); err != nil {
 		return err
 	}
 	for end := min(p.Done+pruneBatchSize, len(ids)); p.Done < end; p.Done++ {
-		if err := log.ForgetEvents(ctx, ids[len(ids)-1-p.Done]); err != nil {
+		if err := s.Planner.Runs.ForgetEvents(ctx, ids[len(ids)-1-p.Done]); err != nil {
 			return err
 		}
 	}

@@ -342,6 +342,8 @@ type fixedVersions struct {
 	err  error
 }
 
+func (f fixedVersions) Versioning() objectstore.Versioned { return f }
+
 func (f fixedVersions) Versions(context.Context, string) ([]objectstore.Version, error) {
 	return f.list, f.err
 }

@@ -40,7 +40,7 @@ func scrubLateResponses(ctx context.Context, s *Session) ([]tasks.Edit, error) {
 // scrubVersions removes the versions that a bucket has kept of deleted responses and vault entries. Their keys name no stack, so it covers
 // the whole bucket. It leaves current objects alone, because a run may need them.
 func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err error) {
-	bucket := objectstore.VersionsOf(s.Planner.Objects)
+	bucket := s.Planner.Objects.Versioning()
 	if bucket == nil {
 		return nil, nil
 	}

@@ -20,9 +20,6 @@ type Store struct{ objectstore.Store }
 
 var _ objectstore.Store = Store{}
 
-// Unwrap returns the wrapped store, for objectstore.VersionsOf.
-func (s Store) Unwrap() objectstore.Store { return s.Store }
-
 // Read prefetches objects if the store supports it. The next Get of each key with the returned context uses the prefetched result.
 func Read(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
 	return start(ctx, store, keys, func(key string) string { return key }, func(s objectstore.Store, key string, into *prefetch) {
@@ -41,7 +38,7 @@ func Look(ctx context.Context, store objectstore.Store, keys ...string) context.
 // invalidate the prefetched listing.
 func List(ctx context.Context, store objectstore.Store, prefix string) context.Context {
 	return start(ctx, store, []string{prefix}, listingKey, func(s objectstore.Store, prefix string, into *prefetch) {
-		into.list, into.err = s.List(ctx, prefix)
+		into.list, into.err = s.List(ctx, prefix, objectstore.Bounds{})
 	})
 }
 
@@ -164,15 +161,15 @@ func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 }
 
 // List implements objectstore.Store.
-func (s Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (s Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	one := prefetchesOf(ctx).take(listingKey(prefix))
 	if one == nil || !one.fresh && objectstore.IsFresh(ctx) {
-		return s.Store.List(ctx, prefix)
+		return s.Store.List(ctx, prefix, bounds)
 	}
 	if _, err := one.result(ctx); err != nil {
 		return nil, err
 	}
-	return one.list, nil
+	return bounds.Apply(prefix, one.list), nil
 }
 
 func (one *prefetch) result(ctx context.Context) (objectstore.Object, error) {

@@ -180,13 +180,10 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 // For returns a Store that shares the background writer of s, but uses the given store for reads and synchronous writes.
 func (s *Store) For(caller objectstore.Store) *Store { return &Store{Store: caller, writer: s.writer} }
 
-// Unwrap returns the wrapped store, for objectstore.VersionsOf.
-func (s *Store) Unwrap() objectstore.Store { return s.Store }
-
 // Put implements objectstore.Store.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	kind, run := s.kind(key)
-	if s.waits(kind, run, key, cond) || objectstore.IsDurable(ctx) {
+	if s.waits(kind, run, key, cond) || cond.Durable {
 		return s.putNow(ctx, kind, run, key, body, cond)
 	}
 	s.mu.Lock()
@@ -310,7 +307,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	case Guarded:
 		s.forget(key)
 	case Note, Own, Last:
-		behind = cond == (objectstore.Condition{}) && !s.takenOver[run] && (run == "" || !s.runCreatedAt[run].IsZero())
+		behind = !cond.HasPrecondition() && !s.takenOver[run] && (run == "" || !s.runCreatedAt[run].IsZero())
 	}
 	if behind && s.stopped == nil {
 		defer s.mu.Unlock()
@@ -550,7 +547,7 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 }
 
 // List implements objectstore.Store.
-func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (s *Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	if _, empty := s.inSnapshot(listingKey(prefix)); empty && !objectstore.IsFresh(ctx) {
 		return nil, ctx.Err()
 	}
@@ -576,13 +573,10 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 		return nil, err
 	}
 	asked := s.wall()
-	bounds := objectstore.BoundsOf(ctx)
-	if bounds.Limit > 0 {
-		bounds.Limit += len(gone) // The caller takes a result below its limit for the end of the list.
-	}
-	list, err := s.Store.List(objectstore.WithBounds(ctx, bounds), prefix)
+	list, err := s.Store.List(ctx, prefix, bounds.Widen(len(gone)))
 	if objectstore.IsSnapshot(ctx) {
 		s.addListingToSnapshot(prefix, asked, err == nil && len(list) == 0 && bounds.After == "")
 	}
-	return slices.DeleteFunc(list, func(i objectstore.Info) bool { return gone[i.Key] }), err
+	list = slices.DeleteFunc(list, func(i objectstore.Info) bool { return gone[i.Key] })
+	return bounds.Apply(prefix, list), err
 }

@@ -262,7 +262,7 @@ func TestListingsReflectPendingWrites(t *testing.T) {
 		if err := s.Delete(t.Context(), "r/note1", objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
-		list, err := s.List(t.Context(), "r/note")
+		list, err := s.List(t.Context(), "r/note", objectstore.Bounds{})
 		if err != nil || len(list) != 1 || list[0].Key != "r/note2" {
 			t.Errorf("listed %v, %v, want only r/note2", list, err)
 		}

@@ -11,24 +11,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/behind"
 )
 
-// limited is a store that lists no more than the limit, and whose deletes wait until the gate is closed.
-type limited struct {
+// gatedDeletes is a store whose deletes wait until the gate is closed.
+type gatedDeletes struct {
 	*memory.Objects
 	gate chan struct{}
 }
 
-func (l limited) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	return objectstore.List(ctx, l.Objects, prefix, objectstore.BoundsOf(ctx))
-}
-
-func (l limited) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
+func (l gatedDeletes) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	<-l.gate
 	return l.Objects.Delete(ctx, key, cond)
 }
 
 func TestAPendingDeleteDoesNotShortenAPage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := limited{Objects: &memory.Objects{}, gate: make(chan struct{})}
+		store := gatedDeletes{Objects: &memory.Objects{}, gate: make(chan struct{})}
 		defer close(store.gate)
 		s := behind.New(store, clock.Real{}, kindOf)
 		(&head{store: s, key: "r/head"}).create(t)
@@ -39,7 +35,7 @@ func TestAPendingDeleteDoesNotShortenAPage(t *testing.T) {
 		if err := s.Delete(t.Context(), "r/note1", objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
-		list, err := objectstore.List(t.Context(), s, "r/note", objectstore.Bounds{Limit: 2})
+		list, err := s.List(t.Context(), "r/note", objectstore.Bounds{Limit: 2})
 		if err != nil || len(list) != 2 || list[1].Key != "r/note3" {
 			t.Errorf("listed %v, %v, want r/note2 and r/note3", list, err)
 		}

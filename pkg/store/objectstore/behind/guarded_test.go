@@ -161,7 +161,7 @@ func TestARunWithoutSecretsHasNoneToRemove(t *testing.T) {
 		}
 		put(t, s, "a/private1")
 		for run, want := range map[string]int{"a": 1, "b": 0, "others": 0} {
-			if list, err := s.List(t.Context(), run+"/private"); err != nil || len(list) != want {
+			if list, err := s.List(t.Context(), run+"/private", objectstore.Bounds{}); err != nil || len(list) != want {
 				t.Errorf("%s: listed %v, %v, want %d files", run, list, err, want)
 			}
 		}

@@ -43,7 +43,7 @@ func TestAHeldRunIsNotStoredAndBlocksNothing(t *testing.T) {
 		}
 		put(t, s, "shared")
 		time.Sleep(time.Minute)
-		if list, err := s.List(t.Context(), ""); err != nil || len(list) != 5 {
+		if list, err := s.List(t.Context(), "", objectstore.Bounds{}); err != nil || len(list) != 5 {
 			t.Errorf("the other runs have stored %+v, %v", list, err)
 		}
 		s.DropHeld()

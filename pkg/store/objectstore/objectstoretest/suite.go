@@ -25,6 +25,11 @@ func Run(t *testing.T, open func(t *testing.T) objectstore.Store) {
 	concurrentTests.Check(t, open)
 }
 
+// RunVersioned checks Store.Versioning. The open function must return an empty store that keeps versions.
+func RunVersioned(t *testing.T, open func(t *testing.T) objectstore.Store) {
+	contract.Promises[objectstore.Store]{"a deleted object has its versions until they are erased": versions}.Check(t, open)
+}
+
 // sequentialTests has the conformance tests with a single caller.
 var sequentialTests = contract.Promises[objectstore.Store]{
 	"an absent object is not found":                               absent,
@@ -44,6 +49,8 @@ var sequentialTests = contract.Promises[objectstore.Store]{
 	"list returns the keys with a prefix in byte order":           list,
 	"list of an empty prefix returns everything":                  listAll,
 	"list pages through more than a thousand keys":                listMany,
+	"list returns exactly the keys within its bounds":             listBounds,
+	"a durable put checks its conditions as any other":            durablePut,
 	"a refused write changes nothing":                             failedConditionChangesNothing,
 	"a returned body is the caller's own":                         ownBody,
 	"an ended context ends the call":                              cancelledContext,
@@ -89,7 +96,7 @@ func absent(t *testing.T, s objectstore.Store) {
 	wantErr(t, err, objectstore.ErrNotFound)
 	_, err = s.Head(ctx(), "a/b.json")
 	wantErr(t, err, objectstore.ErrNotFound)
-	infos, err := s.List(ctx(), "a/")
+	infos, err := s.List(ctx(), "a/", objectstore.Bounds{})
 	if err != nil || len(infos) != 0 {
 		t.Fatalf("List = %v, %v, want nothing", infos, err)
 	}
@@ -110,7 +117,7 @@ func putAndRead(t *testing.T, s objectstore.Store) {
 	if err != nil || h.ETag != etag || h.Size != 5 || h.Key != "a/b.json" {
 		t.Fatalf("Head = %+v, %v", h, err)
 	}
-	infos, err := s.List(ctx(), "a/")
+	infos, err := s.List(ctx(), "a/", objectstore.Bounds{})
 	if err != nil || len(infos) != 1 || infos[0].ETag != etag || infos[0].Size != 5 || infos[0].Key != "a/b.json" {
 		t.Fatalf("List = %+v, %v", infos, err)
 	}
@@ -289,7 +296,12 @@ func reuse(t *testing.T, s objectstore.Store) {
 
 func wantKeys(t *testing.T, s objectstore.Store, prefix string, want ...string) {
 	t.Helper()
-	infos, err := s.List(ctx(), prefix)
+	wantKeysWithin(t, s, prefix, objectstore.Bounds{}, want...)
+}
+
+func wantKeysWithin(t *testing.T, s objectstore.Store, prefix string, bounds objectstore.Bounds, want ...string) {
+	t.Helper()
+	infos, err := s.List(ctx(), prefix, bounds)
 	if err != nil {
 		t.Fatalf("List(%q): %v", prefix, err)
 	}
@@ -298,7 +310,7 @@ func wantKeys(t *testing.T, s objectstore.Store, prefix string, want ...string) 
 		got = append(got, i.Key)
 	}
 	if !slices.Equal(got, want) {
-		t.Fatalf("List(%q) = %q, want %q", prefix, got, want)
+		t.Fatalf("List(%q, %+v) = %q, want %q", prefix, bounds, got, want)
 	}
 }
 

@@ -24,9 +24,6 @@ func New(store objectstore.Store, bytes int, once func(key string) bool) *Store 
 	return &Store{Store: store, once: once, maxSize: bytes / 4, cache: Memory{Half: bytes / 2}}
 }
 
-// Unwrap returns the wrapped store, for objectstore.VersionsOf.
-func (s *Store) Unwrap() objectstore.Store { return s.Store }
-
 // Get implements objectstore.Store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	if !s.once(key) {

@@ -108,7 +108,7 @@ func (s *Store) write(ctx context.Context, key string, o *objectstore.Object, co
 		cond = objectstore.Condition{}
 	}
 	var current objectstore.Info
-	if cond != (objectstore.Condition{}) {
+	if cond.HasPrecondition() {
 		var err error
 		if current, err = s.Head(ctx, key); err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return err
@@ -136,16 +136,13 @@ func (s *Store) write(ctx context.Context, key string, o *objectstore.Object, co
 }
 
 // List implements objectstore.Store.
-func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (s *Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	own := s.below(prefix)
 	var infos []objectstore.Info
 	if !s.isPrivate(prefix) {
-		bounds := objectstore.BoundsOf(ctx)
-		if bounds.Limit > 0 {
-			bounds.Limit += len(own) // Each of them may hide an object of Base.
-		}
 		var err error
-		if infos, err = objectstore.List(ctx, s.Base, prefix, bounds); err != nil {
+		// Each of the store's own writes may hide an object of Base.
+		if infos, err = s.Base.List(ctx, prefix, bounds.Widen(len(own))); err != nil {
 			return nil, err
 		}
 	}
@@ -159,8 +156,11 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 		}
 	}
 	slices.SortFunc(infos, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
-	return infos, ctx.Err()
+	return bounds.Apply(prefix, infos), ctx.Err()
 }
+
+// Versioning implements objectstore.Store. It hides the versions of Base, because a caller could delete them.
+func (*Store) Versioning() objectstore.Versioned { return nil }
 
 // below returns the writes and deletes of the keys with a prefix.
 func (s *Store) below(prefix string) map[string]*objectstore.Object {

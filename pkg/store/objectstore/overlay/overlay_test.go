@@ -48,7 +48,7 @@ func TestWritesHideTheBaseAndNeverReachIt(t *testing.T) {
 	if err := s.Delete(ctx, "deleted", objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
-	infos, err := s.List(ctx, "")
+	infos, err := s.List(ctx, "", objectstore.Bounds{})
 	if err != nil {
 		t.Fatal(err)
 	}

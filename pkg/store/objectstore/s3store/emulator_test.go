@@ -107,7 +107,7 @@ func TestADeleteMarkerCountsAsAbsent(t *testing.T) {
 	if err := s.Delete(t.Context(), "k", objectstore.Condition{IfMatch: etag}); !errors.Is(err, objectstore.ErrNotFound) {
 		t.Errorf("Delete of it: %v", err)
 	}
-	if infos, err := s.List(t.Context(), ""); err != nil || len(infos) != 0 {
+	if infos, err := s.List(t.Context(), "", objectstore.Bounds{}); err != nil || len(infos) != 0 {
 		t.Errorf("List = %v, %v", infos, err)
 	}
 	if _, err := s.Put(t.Context(), "k", []byte("y"), objectstore.Condition{IfNoneMatch: true}); err != nil {

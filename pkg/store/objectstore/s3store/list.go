@@ -14,14 +14,14 @@ import (
 )
 
 // List implements objectstore.Store.
-func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	infos, err := s.list(ctx, prefix, objectstore.BoundsOf(ctx))
+func (s *Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
+	infos, err := s.list(ctx, prefix, bounds)
 	if err != nil {
 		return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
 	}
 	// objectstore.Store requires List to return keys in byte order. S3 does so for a general purpose bucket, but sort them to be sure.
 	slices.SortFunc(infos, func(a, b objectstore.Info) int { return strings.Compare(a.Key, b.Key) })
-	return infos, nil
+	return bounds.Apply(prefix, infos), nil
 }
 
 func (s *Store) list(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {

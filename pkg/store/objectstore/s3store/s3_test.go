@@ -279,7 +279,7 @@ func TestAListIsPagedAndDecoded(t *testing.T) {
 	s, w, _ := newScriptedStore(t,
 		page(`<EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>`, `p/%01+a%2Bb`),
 		page(`<IsTruncated>false</IsTruncated>`, `p/100%+1`))
-	infos, err := s.List(t.Context(), "p/")
+	infos, err := s.List(t.Context(), "p/", objectstore.Bounds{})
 	if err != nil || len(infos) != 2 {
 		t.Fatalf("List = %v, %v", infos, err)
 	}
@@ -293,7 +293,7 @@ func TestAListIsPagedAndDecoded(t *testing.T) {
 
 func TestAListThatCannotBeContinuedIsAnError(t *testing.T) {
 	s, _, _ := newScriptedStore(t, response{status: 200, body: `<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>`})
-	if infos, err := s.List(t.Context(), ""); err == nil {
+	if infos, err := s.List(t.Context(), "", objectstore.Bounds{}); err == nil {
 		t.Fatalf("List = %v", infos)
 	}
 }

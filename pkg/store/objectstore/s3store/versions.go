@@ -13,7 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
-var _ objectstore.Versioned = (*Store)(nil)
+// Versioning implements objectstore.Store.
+func (s *Store) Versioning() objectstore.Versioned { return s }
 
 // Versions implements objectstore.Versioned.
 func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {

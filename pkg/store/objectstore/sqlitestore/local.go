@@ -158,7 +158,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 }
 
 // List implements objectstore.Store.
-func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+func (s *Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
 	stmt := s.stmt.listFrom
 	args := []any{[]byte(prefix)}
 	if end := after([]byte(prefix)); end != nil {
@@ -189,8 +189,11 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	if err != nil {
 		return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
 	}
-	return out, nil
+	return bounds.Apply(prefix, out), nil
 }
+
+// Versioning implements objectstore.Store. The file keeps no versions.
+func (*Store) Versioning() objectstore.Versioned { return nil }
 
 // conditionError returns the error for a conditional write that changed no row. The error is ErrNotFound or ErrPrecondition.
 func (s *Store) conditionError(ctx context.Context, doing, key string, cond objectstore.Condition) error {

@@ -5,7 +5,7 @@
 // header so that the store rejects this process's next write. After that rejection, this process reads the run from the store.
 //
 // A cached header can therefore be stale. That is safe, because the next write fails, just as it would if the process had been delayed
-// after an uncached read. To be sure that the run has not been fenced, call [Log.Standing], which reads the store.
+// after an uncached read. To be sure that the run has not been fenced, call [Log.UncachedHeader], which reads the store.
 package carried
 
 import (
@@ -46,13 +46,13 @@ func (l *Log) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	if h, ok := l.Memory.header(runID, l.Clock.Now()); ok && ctx.Err() == nil {
 		return h, nil
 	}
-	return l.Standing(ctx, runID)
+	return l.UncachedHeader(ctx, runID)
 }
 
-// Standing reads a run's current header (its status record) from the store, bypassing the cache.
-func (l *Log) Standing(ctx context.Context, runID string) (runlog.Header, error) {
+// UncachedHeader implements runlog.Store.
+func (l *Log) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
 	seen := l.Memory.beginRead(runID)
-	h, err := l.Store.Header(ctx, runID)
+	h, err := l.Store.UncachedHeader(ctx, runID)
 	if err == nil {
 		l.Memory.checkHeader(seen, h, l.Clock.Now())
 	}
@@ -97,6 +97,17 @@ func (l *Log) PutOp(ctx context.Context, runID string, in runlog.Status, op runl
 	return stored, nil
 }
 
+// PutOps implements runlog.Store. Each operation passes through the cache.
+func (l *Log) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	return runlog.PutEach(ctx, l, runID, in, ops)
+}
+
+// PutOpWithEvent implements runlog.Store. It leaves the event to the caller.
+func (l *Log) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, _ runlog.Event) (runlog.Op, bool, error) {
+	stored, err := l.PutOp(ctx, runID, in, op)
+	return stored, false, err
+}
+
 // Op implements runlog.Store.
 func (l *Log) Op(ctx context.Context, runID, opID string) (runlog.Op, error) {
 	if op, there, ok := l.Memory.op(runID, opID); ok && ctx.Err() == nil {
@@ -127,8 +138,8 @@ func (l *Log) News(runID string, known int) (list []runlog.Event, ok bool) {
 	return l.Memory.eventsSince(runID, known)
 }
 
-// Some returns the run's operations with the given IDs, like runlog.Some.
-func (l *Log) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+// OpsByID implements runlog.Store.
+func (l *Log) OpsByID(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	if ops, ok := l.Memory.opsByID(runID, ids); ok && ctx.Err() == nil {
 		return ops, nil
 	}
@@ -152,5 +163,14 @@ func (l *Log) Events(ctx context.Context, runID, after string) ([]runlog.Event, 
 	return l.Store.Events(ctx, runID, after)
 }
 
-// Unwrap returns the wrapped store.
-func (l *Log) Unwrap() runlog.Store { return l.Store }
+// ForgetEvents implements runlog.Store.
+func (l *Log) ForgetEvents(ctx context.Context, runID string) error {
+	l.Memory.Lost(runID)
+	return l.Store.ForgetEvents(ctx, runID)
+}
+
+// Forget implements runlog.Store.
+func (l *Log) Forget(ctx context.Context, h runlog.Header) error {
+	l.Memory.Lost(h.RunID)
+	return l.Store.Forget(ctx, h)
+}

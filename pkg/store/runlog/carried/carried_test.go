@@ -107,8 +107,8 @@ func TestAFencedProcessLearnsOfItWithItsNextWrite(t *testing.T) {
 	if err := other.Append(t.Context(), runlog.Event{RunID: "r", ID: "99999.run.RUN_FINISHED.000", Type: runlog.RunFinished}); err != nil {
 		t.Fatal(err)
 	}
-	if h, err := log.Standing(t.Context(), "r"); err != nil || h.Status != runlog.StatusSettling {
-		t.Errorf("what stands is %+v, %v", h, err)
+	if h, err := log.UncachedHeader(t.Context(), "r"); err != nil || h.Status != runlog.StatusSettling {
+		t.Errorf("the uncached header is %+v, %v", h, err)
 	}
 	if _, err := log.PutOp(t.Context(), "r", runlog.StatusOpen, op); !errors.Is(err, runlog.ErrFenced) {
 		t.Errorf("a late result: %v", err)

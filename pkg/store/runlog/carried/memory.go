@@ -105,7 +105,7 @@ func (m *Memory) recordHeader(h runlog.Header, now time.Time) {
 	}
 }
 
-// Lost records that another process has written to a run. Later reads go to the store.
+// Lost records that another process has written to a run, or that its data is being deleted. Later reads go to the store.
 func (m *Memory) Lost(runID string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -48,7 +48,7 @@ func capabilities(t *testing.T, client *dynamodb.Client) []emulators.Capability 
 	return []emulators.Capability{
 		{Name: "DynamoDB: a cancelled transaction tells every condition that failed",
 			Cases: []string{"an operation is written only from the version that was read", "an event whose id is known is dropped",
-				"many events are stored in one call", "of many concurrent intents one wins"},
+				"many events are stored in one call", "of many concurrent intents one wins", "several operations are refused as one would be"},
 			Probe: func(ctx context.Context) (string, error) {
 				in := &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{put("r1"), put("r2")}}
 				if _, err := client.TransactWriteItems(ctx, in); err != nil {

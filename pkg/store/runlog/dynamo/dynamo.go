@@ -103,6 +103,11 @@ func (s *Store) Header(ctx context.Context, runID string) (runlog.Header, error)
 	return h, nil
 }
 
+// UncachedHeader implements runlog.Store.
+func (s *Store) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return s.Header(ctx, runID)
+}
+
 // UpdateHeader implements runlog.Store. Raising the header's Epoch locks out the processes that were executing the run: the store rejects
 // their later writes. After such an update, UpdateHeader waits until their earlier writes of operations can all be read. Starting a NEW run
 // also raises Epoch, but needs no wait, because the run has no operations yet.

@@ -118,7 +118,7 @@ func TestDocumentsThatAreTooLargeForAnItemGoToTheObjectStore(t *testing.T) {
 
 func wantObjects(t *testing.T, s objectstore.Store, n int) {
 	t.Helper()
-	infos, err := s.List(t.Context(), "slipway/runs/r/log/")
+	infos, err := s.List(t.Context(), "slipway/runs/r/log/", objectstore.Bounds{})
 	if err != nil || len(infos) != n {
 		t.Fatalf("the object store has %v, %v, want %d", infos, err, n)
 	}

@@ -12,12 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-var _ runlog.Forgetter = (*Store)(nil)
-
 // deleteBatchSize is how many items are deleted in one transaction. Ten items of the maximum size still fit in DynamoDB's limit of 4 MB.
 const deleteBatchSize = 10
 
-// ForgetEvents implements runlog.Forgetter.
+// ForgetEvents implements runlog.Store.
 func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	if err := s.deleteAll(ctx, between(runKey(runID), eventSort, eventSortEnd), eventSort+runlog.EndID()); err != nil {
 		return fmt.Errorf("deleting the events of run %s: %w", runID, err)
@@ -25,7 +23,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. It does not delete the S3 objects that hold oversized documents. Those are deleted together with the
+// Forget implements runlog.Store. It does not delete the S3 objects that hold oversized documents. Those are deleted together with the
 // run's other S3 objects.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	// Delete the run from its stack's list of runs before deleting the header. After a crash, the deletion is retried only for a run that

@@ -27,8 +27,8 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
-// PutOpWithEvent is like PutOp, but also tries to append an event in the same transaction. The `appended` result is false if the event is
-// too large for an item or is already in the log. The caller must then call Append for the event.
+// PutOpWithEvent implements runlog.Store. It appends the event in the operation's transaction, unless the event is too large for an item
+// or is already in the log.
 func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, e runlog.Event) (stored runlog.Op, appended bool, err error) {
 	if body, err := runlog.Encode(e); err == nil && len(body) <= maxBody {
 		item := key(runKey(e.RunID), eventSort+e.ID)
@@ -149,8 +149,8 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 // maxConcurrentReads is how many operations are read at once.
 const maxConcurrentReads = 16
 
-// Some returns the operations of a run with the given IDs. It omits those that don't exist.
-func (s *Store) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+// OpsByID implements runlog.Store.
+func (s *Store) OpsByID(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	found := make([]*runlog.Op, len(ids))
 	reads, ctx := errgroup.WithContext(ctx)
 	reads.SetLimit(maxConcurrentReads)

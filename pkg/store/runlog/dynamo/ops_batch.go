@@ -13,9 +13,13 @@ import (
 // maxBatchedOp is the size of the largest operation that shares a transaction with others. A full batch of those fits into one.
 const maxBatchedOp = maxBatchBytes / maxBatch
 
-// PutOps is like PutOp for each of several operations, but needs only one transaction for 99 of them. Concurrent calls of PutOp would cancel
-// each other, because each of them checks the run's header. If PutOps fails, some of the operations may have been written.
+// PutOps implements runlog.Store. It needs only one transaction for 99 operations. Concurrent calls of PutOp would cancel each other,
+// because each of them checks the run's header.
 func (s *Store) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) (stored []runlog.Op, err error) {
+	if len(ops) == 1 {
+		return runlog.PutEach(ctx, s, runID, in, ops)
+	}
+
 	for batch := range slices.Chunk(slices.Clone(ops), maxBatch-1) {
 		written, err := s.putTogether(ctx, runID, in, batch)
 		if err != nil {

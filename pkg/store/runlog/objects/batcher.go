@@ -88,7 +88,7 @@ func (d *batcher) begin(doc runDocument, etag string) {
 // dropBatcher forgets the object that batches this process's writes to a run, once the run has ended. A caller that still has that object
 // can keep using it. Its writes then compete with those of a new batcher, as if they came from another process.
 func (s *Store) dropBatcher(runID string) {
-	if _, ok := s.Objects.(writeBehind); ok {
+	if s.Behind != nil {
 		// Keep the object that batches the run's writes. The store writes in the background, and has not written the run's last change yet.
 		return
 	}
@@ -138,25 +138,17 @@ func resultOrUnknown(err error, answered bool) error {
 	return err
 }
 
-// writeBehind is an object store that can accept a write immediately and perform it in the background (package objectstore/behind).
-type writeBehind interface {
-	Amend(ctx context.Context, key string, change func() error, render func() ([]byte, error)) (ours bool, err error)
-	Flush(ctx context.Context) error
-	Failure(run string) error
-	SetParent(run, parent string)
-}
-
 // applyInBackground applies a change to the in-memory copy of run.json, and lets the object store write it in the background. That needs
 // three things: the store supports background writes, this process created the run, and no other process has written to the run. If one is
 // missing, the result `ours` is false.
 func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, err error) {
-	a, ok := d.store.Objects.(writeBehind)
-	if !ok {
+	background := d.store.Behind
+	if background == nil {
 		return false, nil
 	}
 
 	amend := func(c change) (bool, error) {
-		return a.Amend(ctx, runKey(d.runID), func() error {
+		return background.Amend(ctx, runKey(d.runID), func() error {
 			_, err := c(&d.doc)
 			return err
 		}, func() ([]byte, error) { return documents.Encode(d.doc) })
@@ -170,7 +162,7 @@ func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, e
 	if ours, err = amend(func(*runDocument) (bool, error) { return false, nil }); !ours || err != nil {
 		return ours, err
 	}
-	if err := a.Flush(ctx); err != nil && !errors.Is(err, a.Failure(d.runID)) {
+	if err := background.Flush(ctx); err != nil && !errors.Is(err, background.Failure(d.runID)) {
 		return true, err
 	}
 	return amend(c)
@@ -179,8 +171,8 @@ func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, e
 // submitAndFlush is like submit, but also waits for the store's background writes, so that other processes see the change before the caller
 // continues.
 func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) error {
-	a, ok := d.store.Objects.(writeBehind)
-	if !ok {
+	background := d.store.Behind
+	if background == nil {
 		return d.submit(ctx, arrived, c)
 	}
 	amended, err := d.applyInBackground(ctx, c)
@@ -190,8 +182,8 @@ func (d *batcher) submitAndFlush(ctx context.Context, arrived func(), c change) 
 	if err != nil {
 		return err
 	}
-	if err = a.Flush(ctx); err == nil && amended {
-		err = a.Failure(d.runID)
+	if err = background.Flush(ctx); err == nil && amended {
+		err = background.Failure(d.runID)
 	}
 	if err != nil {
 		// The write may have failed because another process has written to the run. Apply the change again, this time to the run.json that

@@ -29,7 +29,7 @@ func TestAClosedRunAlwaysHasItsFinalEvent(t *testing.T) {
 		}
 		return err
 	}), clock.Real{}, objects.Kind)
-	own := &objects.Store{Objects: far}
+	own := &objects.Store{Objects: far, Behind: far}
 	h, made := own.CreateRun(ctx, runlog.Header{RunID: "r", Status: runlog.StatusOpen})
 	told := own.Append(ctx, runlog.Event{RunID: "r", Type: runlog.RunFinished, ID: runlog.EventID(runlog.FinalWave, "run", runlog.RunFinished, 0)})
 	h.Status = runlog.StatusClosed

@@ -89,7 +89,7 @@ func (doc *runDocument) add(id string, body []byte) error {
 // putEvent writes an event. If this process executes the run, the earliest events and the final event are stored in the same object as the
 // header, so they need no extra request.
 func (s *Store) putEvent(ctx context.Context, e runlog.Event, body []byte) error {
-	if _, ok := s.Objects.(writeBehind); ok {
+	if s.Behind != nil {
 		ours, err := s.batcher(e.RunID).applyInBackground(ctx, func(doc *runDocument) (bool, error) { return false, doc.add(e.ID, body) })
 		if ours && !errors.Is(err, errNoRoom) {
 			return err
@@ -124,7 +124,7 @@ func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event
 	if doc.End != nil {
 		inline[endID] = doc.End
 	}
-	infos, err := s.Objects.List(ctx, eventsPrefix(runID))
+	infos, err := s.Objects.List(ctx, eventsPrefix(runID), objectstore.Bounds{})
 	if err != nil {
 		return nil, err
 	}

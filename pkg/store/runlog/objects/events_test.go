@@ -16,7 +16,7 @@ import (
 func TestTheFirstEventsAreStoredWithTheHeader(t *testing.T) {
 	ctx, bucket := t.Context(), &memory.Objects{}
 	far := behind.New(bucket, clock.Real{}, objects.Kind)
-	own, other := &objects.Store{Objects: far}, &objects.Store{Objects: bucket}
+	own, other := &objects.Store{Objects: far, Behind: far}, &objects.Store{Objects: bucket}
 	event := func(n int, message string) runlog.Event {
 		return runlog.Event{RunID: "r", ID: fmt.Sprintf("%05d", n), Type: runlog.Warned, Message: message + strings.Repeat(".", 1000)}
 	}

@@ -25,7 +25,7 @@ func TestAFenceRejectsEveryIntentOfAWave(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 			return do(bucket)
 		}), clock.Real{}, objects.Kind)
-		log := &objects.Store{Objects: far}
+		log := &objects.Store{Objects: far, Behind: far}
 		h, err := log.CreateRun(t.Context(), runlog.Header{RunID: "r", Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()})
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestAProcessCanRecoverItsOwnRunThatAnotherHasFenced(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bucket := &memory.Objects{}
 			far := behind.New(bucket, clock.Real{}, objects.Kind)
-			log := &objects.Store{Objects: far}
+			log := &objects.Store{Objects: far, Behind: far}
 			h, err := log.CreateRun(t.Context(), runlog.Header{RunID: "r", Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()})
 			if err != nil {
 				t.Fatal(err)

@@ -12,9 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-var _ runlog.Forgetter = (*Store)(nil)
-
-// ForgetEvents implements runlog.Forgetter.
+// ForgetEvents implements runlog.Store.
 func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	err := s.deleteBelow(ctx, eventsPrefix(runID), eventKey(runID, endID))
 	if err == nil {
@@ -31,7 +29,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. Readers skip a listed run that doesn't exist, so the list entry is deleted last.
+// Forget implements runlog.Store. Readers skip a listed run that doesn't exist, so the list entry is deleted last.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	err := s.deleteBelow(ctx, layout.LogFolder.Key(escape(h.RunID)), runKey(h.RunID))
 	for _, key := range []string{openPrefix + entryOf(h), runKey(h.RunID), listPrefix + entryOf(h)} {
@@ -46,7 +44,7 @@ func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 }
 
 func (s *Store) deleteBelow(ctx context.Context, prefix, but string) error {
-	infos, err := s.Objects.List(ctx, prefix)
+	infos, err := s.Objects.List(ctx, prefix, objectstore.Bounds{})
 	if err != nil {
 		return err
 	}

@@ -131,7 +131,7 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	}
 	var out []runlog.Header
 	for {
-		infos, err := objectstore.List(ctx, s.Objects, prefix, bounds)
+		infos, err := s.Objects.List(ctx, prefix, bounds)
 		if err != nil {
 			return nil, err
 		}

@@ -41,6 +41,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/once"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -59,6 +60,9 @@ const parallel = 16
 // Store is a runlog.Store in an object store. It is safe for concurrent use and must not be copied.
 type Store struct {
 	Objects objectstore.Store
+	// Behind must be set if Objects is a write-behind store, and is that same store. The runs that this process creates are then changed
+	// in memory, and written in the background.
+	Behind *behind.Store
 	// Clock is used for the delays between retries. Nil means the real clock.
 	Clock clock.Clock
 
@@ -126,8 +130,8 @@ func (s *Store) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, 
 	if err != nil {
 		return runlog.Header{}, fmt.Errorf("creating run %s: %w", h.RunID, err)
 	}
-	if store, ok := s.Objects.(writeBehind); ok && h.Parent != "" {
-		store.SetParent(h.RunID, h.Parent)
+	if s.Behind != nil && h.Parent != "" {
+		s.Behind.SetParent(h.RunID, h.Parent)
 	}
 	etag, err := s.Objects.Put(ctx, runKey(h.RunID), body, objectstore.Condition{IfNoneMatch: true})
 	if errors.Is(err, objectstore.ErrPrecondition) {
@@ -176,6 +180,11 @@ func (s *Store) Header(ctx context.Context, runID string) (runlog.Header, error)
 		return runlog.Header{}, fmt.Errorf("reading run %s: %w", runID, err)
 	}
 	return doc.Header, nil
+}
+
+// UncachedHeader implements runlog.Store.
+func (s *Store) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return s.Header(ctx, runID)
 }
 
 // UpdateHeader implements runlog.Store.

@@ -26,7 +26,8 @@ func TestTheRunLogInObjectsKeepsTheContract(t *testing.T) {
 
 func TestAWriteBehindLogKeepsTheContract(t *testing.T) {
 	runlogtest.Run(t, func(t *testing.T) runlog.Store {
-		return &objects.Store{Objects: behind.New(&memory.Objects{}, clock.Real{}, objects.Kind)}
+		bucket := behind.New(&memory.Objects{}, clock.Real{}, objects.Kind)
+		return &objects.Store{Objects: bucket, Behind: bucket}
 	})
 }
 
@@ -163,7 +164,7 @@ func TestARunThatDiedWhileItWasCreatedOrClosedIsNotListed(t *testing.T) {
 	b := &memory.Objects{}
 	s := &objects.Store{Objects: b}
 	h := open(t, s)
-	stale, err := b.List(t.Context(), objects.Prefix+"open/")
+	stale, err := b.List(t.Context(), objects.Prefix+"open/", objectstore.Bounds{})
 	if err != nil || len(stale) != 1 {
 		t.Fatalf("%d open entries, %v", len(stale), err)
 	}
@@ -171,7 +172,7 @@ func TestARunThatDiedWhileItWasCreatedOrClosedIsNotListed(t *testing.T) {
 	if _, err := s.UpdateHeader(t.Context(), h); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := b.List(t.Context(), objects.Prefix+"open/"); err != nil || len(left) != 0 {
+	if left, err := b.List(t.Context(), objects.Prefix+"open/", objectstore.Bounds{}); err != nil || len(left) != 0 {
 		t.Fatalf("the closed run is still listed as open: %v, %v", left, err)
 	}
 	// Simulate two crashes. One process died before it removed its run from the list of open runs. Another died after it wrote a list entry
@@ -200,7 +201,7 @@ func TestAFormatOfANewerReleaseIsRefused(t *testing.T) {
 	b := &memory.Objects{}
 	s := &objects.Store{Objects: b}
 	open(t, s)
-	infos, err := b.List(t.Context(), objects.Prefix+"runs/")
+	infos, err := b.List(t.Context(), objects.Prefix+"runs/", objectstore.Bounds{})
 	if err != nil || len(infos) != 1 {
 		t.Fatalf("listed %v, %v, want one entry", infos, err)
 	}

@@ -28,6 +28,17 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
+// PutOps implements runlog.Store.
+func (s *Store) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	return runlog.PutEach(ctx, s, runID, in, ops)
+}
+
+// PutOpWithEvent implements runlog.Store. It leaves the event to the caller.
+func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, _ runlog.Event) (runlog.Op, bool, error) {
+	stored, err := s.PutOp(ctx, runID, in, op)
+	return stored, false, err
+}
+
 func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op, read int64) error {
 	if runID == "" || op.OpID == "" {
 		return errors.New("it needs a run id and an operation id")
@@ -115,6 +126,11 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 		return nil, fmt.Errorf("reading the operations of run %s: %w", runID, err)
 	}
 	return out, nil
+}
+
+// OpsByID implements runlog.Store. It returns all operations of the run.
+func (s *Store) OpsByID(ctx context.Context, runID string, _ []string) ([]runlog.Op, error) {
+	return s.Ops(ctx, runID)
 }
 
 // op reads an operation's current record from the S3 object that its entry in run.json identifies. That object never changes.

@@ -8,14 +8,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// forgetTests has the conformance tests for a store that is a runlog.Forgetter.
+// forgetTests has the conformance tests for deleting runs.
 var forgetTests = contract.Promises[runlog.Store]{"a run is forgotten, and no other": forgetRun}
 
 func forgetRun(t *testing.T, s runlog.Store) {
-	f, can := s.(runlog.Forgetter)
-	if !can {
-		return
-	}
 	var last runlog.Header
 	for _, id := range []string{"r10", "r1"} {
 		h, created := s.CreateRun(ctx(), runlog.Header{RunID: id, Root: id, Status: runlog.StatusOpen, CreatedAt: at(0)})
@@ -37,7 +33,7 @@ func forgetRun(t *testing.T, s runlog.Store) {
 			t.Fatalf("%s has %v headers, operations and events, want %v: %v, %v", id, got, want, err, listed)
 		}
 	}
-	left(f.ForgetEvents(ctx(), "r1"), "r1", [3]int{1, 1, 1})
-	left(f.Forget(ctx(), last), "r1", [3]int{})
-	left(f.Forget(ctx(), last), "r10", [3]int{1, 1, 2})
+	left(s.ForgetEvents(ctx(), "r1"), "r1", [3]int{1, 1, 1})
+	left(s.Forget(ctx(), last), "r1", [3]int{})
+	left(s.Forget(ctx(), last), "r10", [3]int{1, 1, 2})
 }

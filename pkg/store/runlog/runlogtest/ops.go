@@ -25,6 +25,10 @@ var opTests = contract.Promises[runlog.Store]{
 	"no operation slips in after the fence":                          raceFence,
 	"operations are listed by id and by run":                         opsOrder,
 	"some operations of a run are read by their ids":                 someOps,
+	"several operations are written in one call":                     severalOps,
+	"several operations are refused as one would be":                 severalOpsRefused,
+	"an event is stored with its operation if the store says so":     opWithEvent,
+	"the event of a refused operation is not stored":                 refusedOpWithEvent,
 }
 
 func putOp(t *testing.T, s runlog.Store, runID string, op runlog.Op) runlog.Op {
@@ -243,7 +247,7 @@ func someOps(t *testing.T, s runlog.Store) {
 	for _, id := range []string{"A", "B", "C"} {
 		putOp(t, s, "r1", intent(id))
 	}
-	ops, err := runlog.Some(ctx(), s, "r1", []string{"C", "none", "A"})
+	ops, err := s.OpsByID(ctx(), "r1", []string{"C", "none", "A"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,9 +258,72 @@ func someOps(t *testing.T, s runlog.Store) {
 	if _, other := found["none"]; other || found["A"] == 0 || found["C"] == 0 {
 		t.Fatalf("of A, C and another there are %v", found)
 	}
-	if ops, err = runlog.Some(ctx(), s, "r2", []string{"A"}); err != nil || len(ops) > 0 {
+	if ops, err = s.OpsByID(ctx(), "r2", []string{"A"}); err != nil || len(ops) > 0 {
 		t.Fatalf("another run has %v, %v", ops, err)
 	}
+}
+
+func severalOps(t *testing.T, s runlog.Store) {
+	create(t, s, header("r1"))
+	for _, ids := range [][]string{{}, {"A"}, {"D", "B", "C"}} {
+		var ops []runlog.Op
+		for _, id := range ids {
+			ops = append(ops, intent(id))
+		}
+
+		stored, err := s.PutOps(ctx(), "r1", runlog.StatusOpen, ops)
+		if err != nil {
+			t.Fatalf("PutOps(%v): %v", ids, err)
+		}
+		equal(t, "the number of operations", len(stored), len(ids))
+
+		for i, id := range ids {
+			read, err := s.Op(ctx(), "r1", id)
+			if err != nil {
+				t.Fatal(err)
+			}
+			equal(t, "operation "+id, stored[i], read)
+		}
+	}
+}
+
+func severalOpsRefused(t *testing.T, s runlog.Store) {
+	create(t, s, header("r1"))
+	ops := []runlog.Op{intent("A"), intent("B")}
+
+	_, err := s.PutOps(ctx(), "r1", runlog.StatusSettling, ops)
+	wantErr(t, err, runlog.ErrFenced)
+
+	putOp(t, s, "r1", intent("B"))
+	_, err = s.PutOps(ctx(), "r1", runlog.StatusOpen, ops)
+	wantErr(t, err, runlog.ErrConflict)
+}
+
+func opWithEvent(t *testing.T, s runlog.Store) {
+	create(t, s, header("r1"))
+	stored, appended, err := s.PutOpWithEvent(ctx(), "r1", runlog.StatusOpen, intent("A"), event("r1", "1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	read, err := s.Op(ctx(), "r1", "A")
+	if err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "the operation", stored, read)
+
+	if appended {
+		wantEvents(t, s, "r1", "", "1")
+	} else {
+		wantEvents(t, s, "r1", "")
+	}
+}
+
+func refusedOpWithEvent(t *testing.T, s runlog.Store) {
+	create(t, s, header("r1"))
+	_, _, err := s.PutOpWithEvent(ctx(), "r1", runlog.StatusSettling, intent("A"), event("r1", "1"))
+	wantErr(t, err, runlog.ErrFenced)
+	wantEvents(t, s, "r1", "")
 }
 
 func opsOrder(t *testing.T, s runlog.Store) {

@@ -30,6 +30,7 @@ func Run(t *testing.T, open func(t *testing.T) runlog.Store) {
 var headerTests = contract.Promises[runlog.Store]{
 	"a missing run or operation is not found":                 absent,
 	"a header comes back with every field":                    headerRoundTrip,
+	"an uncached header is the stored one":                    uncachedHeader,
 	"a run is created once":                                   createOnce,
 	"of many concurrent creations one wins":                   raceCreate,
 	"a header is updated only from the version that was read": updateVersions,
@@ -146,6 +147,21 @@ func headerRoundTrip(t *testing.T, s runlog.Store) {
 		t.Fatal(err)
 	}
 	equal(t, "updated header", again, updated)
+}
+
+func uncachedHeader(t *testing.T, s runlog.Store) {
+	_, err := s.UncachedHeader(ctx(), "r1")
+	wantErr(t, err, runlog.ErrNotFound)
+
+	h := create(t, s, header("r1"))
+	h.Epoch++
+	want := update(t, s, h)
+
+	got, err := s.UncachedHeader(ctx(), "r1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "the header", got, want)
 }
 
 func createOnce(t *testing.T, s runlog.Store) {

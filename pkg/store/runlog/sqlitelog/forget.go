@@ -7,9 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-var _ runlog.Forgetter = (*Store)(nil)
-
-// ForgetEvents implements runlog.Forgetter.
+// ForgetEvents implements runlog.Store.
 func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	if _, err := s.db.ExecContext(ctx, "DELETE FROM events WHERE run_id = ? AND id != ?", runID, runlog.EndID()); err != nil {
 		return fmt.Errorf("deleting the events of run %s: %w", runID, err)
@@ -17,7 +15,7 @@ func (s *Store) ForgetEvents(ctx context.Context, runID string) error {
 	return nil
 }
 
-// Forget implements runlog.Forgetter. It also deletes the run's state machine executions, which are stored in the same database. Their
+// Forget implements runlog.Store. It also deletes the run's state machine executions, which are stored in the same database. Their
 // names end with the run ID.
 func (s *Store) Forget(ctx context.Context, h runlog.Header) error {
 	const executions = "FROM executions WHERE name LIKE '%-' || ?"

@@ -99,6 +99,11 @@ func (s *Store) Header(ctx context.Context, runID string) (runlog.Header, error)
 	return h, nil
 }
 
+// UncachedHeader implements runlog.Store.
+func (s *Store) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
+	return s.Header(ctx, runID)
+}
+
 // UpdateHeader implements runlog.Store.
 func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	args, err := headerArgs(h)
@@ -211,6 +216,17 @@ func (s *Store) PutOp(ctx context.Context, runID string, in runlog.Status, op ru
 	return op, nil
 }
 
+// PutOps implements runlog.Store.
+func (s *Store) PutOps(ctx context.Context, runID string, in runlog.Status, ops []runlog.Op) ([]runlog.Op, error) {
+	return runlog.PutEach(ctx, s, runID, in, ops)
+}
+
+// PutOpWithEvent implements runlog.Store. It leaves the event to the caller.
+func (s *Store) PutOpWithEvent(ctx context.Context, runID string, in runlog.Status, op runlog.Op, _ runlog.Event) (runlog.Op, bool, error) {
+	stored, err := s.PutOp(ctx, runID, in, op)
+	return stored, false, err
+}
+
 // rejectionError returns the error that explains why PutOp changed nothing. If the run's status or epoch has changed, it returns ErrFenced
 // even if the operation's version also conflicts, because a retry can't succeed.
 func (s *Store) rejectionError(ctx context.Context, runID string, in runlog.Status, epoch int) error {
@@ -257,8 +273,8 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	return out, nil
 }
 
-// Some returns the operations of a run that have the given IDs. It omits those that don't exist.
-func (s *Store) Some(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
+// OpsByID implements runlog.Store.
+func (s *Store) OpsByID(ctx context.Context, runID string, ids []string) ([]runlog.Op, error) {
 	out := make([]runlog.Op, 0, len(ids))
 	for _, id := range ids {
 		op, err := s.Op(ctx, runID, id)

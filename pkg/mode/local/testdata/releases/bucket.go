@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/sqlitestore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
@@ -41,7 +42,7 @@ func write(ctx context.Context, database, dir string) error {
 	if err := copyLog(ctx, from, &objects.Store{Objects: bucket}); err != nil {
 		return err
 	}
-	infos, err := bucket.List(ctx, "")
+	infos, err := bucket.List(ctx, "", objectstore.Bounds{})
 	if err != nil {
 		return err
 	}
