@@ -101,7 +101,7 @@ func TestAnOrphanOfANestedStackIsReportedWhenThatStackNextChanges(t *testing.T) 
 	// An earlier release has left no mark. Only a run of the nested stack can write one.
 	sidecar, etag, err := w.plane.States().LoadSidecar(t.Context(), "App~Inner", localRegion)
 	if err == nil {
-		delete(sidecar.Extra, "reportedOrphans")
+		sidecar.Extensions.ReportedOrphans.Clear()
 		_, err = w.plane.States().SaveSidecar(t.Context(), sidecar, etag)
 	}
 	if err != nil {

@@ -41,7 +41,7 @@ func (u *upgrade) reuseIsRolledBack() {
 		u.Errorf("the stack has the tracker %s, want the original", got)
 	}
 	sidecar := u.storedSidecar("reused")
-	if reuses := sidecar.Extra["reuses"]; reuses != nil {
+	if reuses := sidecar.Extensions.Reuses; reuses != "" {
 		u.Errorf("the sidecar still has the reuses %s", reuses)
 	}
 	if got := sidecar.Next.TemplateDigest; got == "" || got == failed {

@@ -129,6 +129,7 @@ func (w *world) simulateOtherTool(s *stack) {
 			w.s.mu.Unlock()
 			// When cdkd saves a stack's state, it drops the top-level JSON keys that it does not know.
 			rec.Orphans = nil
+			rec.Extensions = state.RecordExtensions{}
 			rec.Extra = nil
 			if _, err = states.Save(ctx, rec, etag); err == nil || !strings.Contains(err.Error(), "modified") {
 				return

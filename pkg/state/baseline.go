@@ -8,12 +8,9 @@ import (
 	"strings"
 )
 
-// baselineField is the name of a JSON field in a resource's state entry. The field is present if ObservedProperties, the snapshot that
-// drift detection compares with AWS, is complete. A property that is missing from a complete snapshot had no value in AWS, unless this
-// field lists it as one that could not be read.
-const baselineField = "slipwayBaseline"
-
-type baselineJSON struct {
+// Baseline is stored in a resource's entry if ObservedProperties, the snapshot that drift detection compares with AWS, is complete. A
+// property that is missing from a complete snapshot had no value in AWS, unless Unread lists it as one that could not be read.
+type Baseline struct {
 	// Keys is a checksum of the property names in ObservedProperties, the live properties that were last read from AWS. If it no longer
 	// matches, another tool (cdkd) or an older Slipway has replaced those properties, and the data in this struct is stale. The checksum
 	// leaves out the property values, because they may be secret.
@@ -25,8 +22,8 @@ type baselineJSON struct {
 // If complete is false, nothing is known about such a property. If complete is true, the property had no value in AWS, unless it is listed
 // in unread, which means that it could not be read.
 func (r *Resource) Baseline() (complete bool, unread []string) {
-	var b baselineJSON
-	if raw := r.Extra[baselineField]; raw == nil || unmarshal(raw, &b) != nil || b.Keys != keysChecksum(r.ObservedProperties) {
+	b := r.Extensions.Baseline.Get()
+	if b.Keys != keysChecksum(r.ObservedProperties) {
 		return false, nil
 	}
 	return true, b.Unread
@@ -35,8 +32,8 @@ func (r *Resource) Baseline() (complete bool, unread []string) {
 // SetBaseline replaces ObservedProperties, which drift detection compares with AWS. See Baseline for the meaning of complete and unread.
 func (r *Resource) SetBaseline(observed map[string]any, complete bool, unread []string) {
 	r.ObservedProperties = observed
-	b := baselineJSON{Keys: keysChecksum(observed), Unread: slices.Compact(slices.Sorted(slices.Values(unread)))}
-	r.Extra = withField(r.Extra, baselineField, b, complete && len(observed) > 0)
+	b := Baseline{Keys: keysChecksum(observed), Unread: slices.Compact(slices.Sorted(slices.Values(unread)))}
+	r.Extensions.Baseline.SetOrClear(b, complete && len(observed) > 0)
 }
 
 func keysChecksum(observed map[string]any) string {
@@ -46,6 +43,5 @@ func keysChecksum(observed map[string]any) string {
 // BaselineRefused reports whether the resource's live properties must be neither stored nor shown. That is the case if Slipway can't tell
 // which properties hold secrets.
 func (r *Resource) BaselineRefused() bool {
-	_, exists := r.Extra[baselineRefusedField]
-	return exists
+	return r.Extensions.BaselineRefused.Exists()
 }

@@ -14,7 +14,7 @@ func TestABaselineIsCompleteOnlyForThePropertiesThatItWasSetWith(t *testing.T) {
 		{"another tool has stored other properties", func(r *Resource) { r.ObservedProperties = map[string]any{"QueueName": "q"} }, false},
 		{"a partial read has replaced it", func(r *Resource) { r.SetBaseline(observed, false, nil) }, false},
 		{"an empty read has replaced it", func(r *Resource) { r.SetBaseline(nil, true, nil) }, false},
-		{"its mark is damaged", func(r *Resource) { r.Extra[baselineField] = []byte(`[]`) }, false},
+		{"its mark is damaged", func(r *Resource) { r.Extensions.Baseline = `[]` }, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := rec("App", "1")
@@ -38,9 +38,9 @@ func TestAnUpdateStoresNoLivePropertiesWhileTheirSecretsAreUnknown(t *testing.T)
 		refused bool
 	}{
 		{"the baseline was not refused", nil, false},
-		{"it was refused without a reason", []string{baselineRefusedField, "true"}, true},
-		{"it was refused for another reason", []string{baselineRefusedField, "true", baselineRefusalReasonField, `"other"`}, true},
-		{"it was refused for a reference that the update has resolved", []string{baselineRefusedField, "true", baselineRefusalReasonField, `"incomplete-resolution"`}, false},
+		{"it was refused without a reason", []string{"observedBaselineRefused", "true"}, true},
+		{"it was refused for another reason", []string{"observedBaselineRefused", "true", "observedBaselineRefusalReason", `"other"`}, true},
+		{"it was refused for a reference that the update has resolved", []string{"observedBaselineRefused", "true", "observedBaselineRefusalReason", `"incomplete-resolution"`}, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			was := decoded(t, resourceWith(c.fields...)).Resources["R"]

@@ -1,29 +1,16 @@
 package state
 
-import (
-	"encoding/json"
-
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
-)
-
-// constructPath is the field in which cdkd stores aws:cdk:path, for display.
-const constructPath = "constructPath"
-
 // ConstructPath returns the construct path that the resource had when it was last written. It returns "" if that is unknown or r is nil.
 func (r *Resource) ConstructPath() string {
-	var path string
-	if r == nil || json.Unmarshal(r.Extra[constructPath], &path) != nil {
+	if r == nil {
 		return ""
 	}
-	return path
+	return r.Extensions.ConstructPath.Get()
 }
 
 // SetConstructPath records a construct path. It ignores an empty one.
 func (r *Resource) SetConstructPath(path string) {
-	raw, err := format.Marshal(path)
-	if err != nil || path == "" {
-		return
+	if path != "" {
+		r.Extensions.ConstructPath.Set(path)
 	}
-	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{constructPath: raw}) // copies of an entry share this map, so don't modify it
 }

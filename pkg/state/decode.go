@@ -142,8 +142,8 @@ func (d *decoder) decodeState(data []byte) (*Record, error) {
 	rec.OutputReads = d.outputReads(m)
 	rec.Orphans = d.orphans(m)
 	d.fields(m, rec)
-	rec.Extra = d.extra(m, stateJSON{}, "", "")
-	rec.Outputs = resolvedAs(rec.Outputs, rec.Extra, false)
+	rec.Extensions, rec.Extra = splitExtensions[RecordExtensions](d.extra(m, stateJSON{}, "", ""))
+	rec.Outputs = resolvedAs(rec.Outputs, rec.Extensions.Resolved, false)
 	return rec, nil
 }
 
@@ -274,10 +274,10 @@ func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource 
 		ObservedProperties:  orNil(object("observedProperties", false)),
 		Metadata:            orNil(object("metadata", false)),
 		Dependencies:        d.strings(m, "dependencies", logicalID, at("dependencies")),
-		Extra:               d.extra(m, resourceJSON{}, logicalID, path),
 	}
+	res.Extensions, res.Extra = splitExtensions[ResourceExtensions](d.extra(m, resourceJSON{}, logicalID, path))
 	d.resourceFields(m, res, logicalID, at)
-	res.Properties = resolvedAs(res.Properties, res.Extra, false)
+	res.Properties = resolvedAs(res.Properties, res.Extensions.Resolved, false)
 	if m["resourceType"] == "" {
 		d.report(logicalID, at("resourceType"), "it must name the resource's type, and is an empty string")
 	}

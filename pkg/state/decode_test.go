@@ -26,7 +26,7 @@ func full() *Record {
 				Attributes:   map[string]any{"Arn": "a", "Endpoint": map[string]any{"Port": json.Number("3306")}},
 				Dependencies: []string{"Topic", "Alarm"}, DeletionPolicy: "Retain", UpdateReplacePolicy: "Snapshot",
 				ProvisionedBy: "cc-api", ObservedProperties: map[string]any{"FifoQueue": false},
-				Metadata: map[string]any{"k": true}, Extra: map[string]json.RawMessage{"observedBaselineRefused": []byte("true")},
+				Metadata: map[string]any{"k": true}, Extensions: ResourceExtensions{BaselineRefused: "true"},
 			},
 		},
 		Outputs:     map[string]any{"Num": json.Number("30"), "Name": "n"},

@@ -28,7 +28,7 @@ func Digest(r *Record) (string, error) {
 	same.Version = 0
 	same.LastModified = 0
 	encode := same.MarshalJSON
-	if same.hasExtra() {
+	if same.hasOptionalKeys() {
 		encode = same.inOrder
 	}
 	body, err := encode()
@@ -39,19 +39,24 @@ func Digest(r *Record) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
-func (r *Record) hasExtra() bool {
-	if len(r.Extra) > 0 {
+// hasOptionalKeys decides which of two encodings is hashed. It ignores Superseded, and must go on doing so, or stored digests would change.
+func (r *Record) hasOptionalKeys() bool {
+	if len(r.Extra) > 0 || r.Extensions != (RecordExtensions{}) {
 		return true
 	}
 	for _, res := range r.Resources {
-		if res != nil && len(res.Extra) > 0 {
+		if res.hasOptionalKeys() {
 			return true
 		}
 	}
-	return slices.ContainsFunc(r.Orphans, func(o Orphan) bool { return len(o.Extra) > 0 || o.Resource != nil && len(o.Resource.Extra) > 0 })
+	return slices.ContainsFunc(r.Orphans, func(o Orphan) bool { return len(o.Extra) > 0 || o.Resource.hasOptionalKeys() })
 }
 
-// inOrder encodes the state with the keys of every object sorted, even inside the raw JSON in Extra. The resources' properties and
+func (r *Resource) hasOptionalKeys() bool {
+	return r != nil && (len(r.Extra) > 0 || r.Extensions != ResourceExtensions{})
+}
+
+// inOrder encodes the state with the keys of every object sorted, even inside the optional keys. The resources' properties and
 // attributes make up most of the state. They are Go maps, whose keys the JSON encoder sorts anyway, so they need no extra pass.
 func (r *Record) inOrder() ([]byte, error) {
 	resources := make(map[string]any, len(r.Resources))
@@ -95,7 +100,7 @@ func (r *Resource) fields() (map[string]any, error) {
 			all[name] = value.Interface()
 		}
 	}
-	for name, raw := range r.Extra {
+	for name, raw := range r.OptionalKeys() {
 		if known[name] {
 			continue
 		}

@@ -16,7 +16,7 @@ func TestTheDigestOfStateWithUnknownFieldsIsStable(t *testing.T) {
 		"a path":   func(*Record, *Resource) {},
 		"no UTF-8": func(_ *Record, r *Resource) { r.Attributes["Text"] = "a\xffb" },
 		"empty members": func(_ *Record, r *Resource) {
-			*r = Resource{Extra: r.Extra, Dependencies: []string{}, Metadata: map[string]any{}}
+			*r = Resource{Extensions: r.Extensions, Dependencies: []string{}, Metadata: map[string]any{}}
 		},
 		"every member": func(_ *Record, r *Resource) {
 			r.Metadata = map[string]any{"a": 1.5}

@@ -47,7 +47,7 @@ type resourceJSON struct {
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
 }
 
-// typicalResourceJSON is a faster way to encode a resource's state entry. It applies if the entry's Extra map has nothing but constructPath
+// typicalResourceJSON is a faster way to encode a resource's state entry. It applies if the entry has no optional keys but constructPath
 // and slipwayBaseline, as is usual. Both are struct fields here, so the slower MarshalJSON method is not needed.
 type typicalResourceJSON struct {
 	resourceJSON
@@ -79,22 +79,23 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 			return nil, fmt.Errorf("resource %s has no entry", id)
 		}
 	}
-	return withExtra(r.plain(), r.Extra)
+	return withExtra(r.plain(), r.OptionalKeys())
 }
 
 // plain returns the state as a struct that encoding/json can encode without calling MarshalJSON. That is faster, because encoding/json
-// validates and copies the result of MarshalJSON at every nesting level. Only resources with unusual Extra entries still use MarshalJSON.
+// validates and copies the result of MarshalJSON at every nesting level. Only resources with unusual optional keys still use MarshalJSON.
 func (r *Record) plain() stateJSON {
 	resources := make(map[string]any, len(r.Resources))
 	for id, res := range r.Resources {
 		resources[id] = res
-		if path, baseline := res.Extra[constructPath], res.Extra[baselineField]; len(res.Extra) == min(len(path), 1)+min(len(baseline), 1) {
-			resources[id] = typicalResourceJSON{res.plain(), path, baseline}
+		typical := ResourceExtensions{ConstructPath: res.Extensions.ConstructPath, Baseline: res.Extensions.Baseline}
+		if res.Extensions == typical && len(res.Extra) == 0 {
+			resources[id] = typicalResourceJSON{res.plain(), json.RawMessage(typical.ConstructPath), json.RawMessage(typical.Baseline)}
 		}
 	}
 	return stateJSON{
 		Version: r.Version, Region: r.Region, StackName: r.StackName,
-		Resources: resources, Outputs: orEmpty(resolvedAs(r.Outputs, r.Extra, true)),
+		Resources: resources, Outputs: orEmpty(resolvedAs(r.Outputs, r.Extensions.Resolved, true)),
 		Imports: r.Imports, OutputReads: r.OutputReads, Orphans: r.Orphans, LastModified: r.LastModified,
 		ParentStack: r.ParentStack, ParentLogicalID: r.ParentLogicalID, ParentRegion: r.ParentRegion,
 		ExportNames: r.ExportNames, StackInstanceID: r.StackInstanceID, StackIDFromInstance: r.StackIDFromInstance,
@@ -105,13 +106,13 @@ func (r *Record) plain() stateJSON {
 
 // MarshalJSON implements json.Marshaler. state.json, the rollback journal and the files of a run all use this encoding.
 func (r *Resource) MarshalJSON() ([]byte, error) {
-	return withExtra(r.plain(), r.Extra)
+	return withExtra(r.plain(), r.OptionalKeys())
 }
 
 func (r *Resource) plain() resourceJSON {
 	return resourceJSON{
 		PhysicalID: r.PhysicalID, ResourceType: r.ResourceType,
-		Properties: orEmpty(resolvedAs(r.Properties, r.Extra, true)), Attributes: orEmpty(r.Attributes),
+		Properties: orEmpty(resolvedAs(r.Properties, r.Extensions.Resolved, true)), Attributes: orEmpty(r.Attributes),
 		Dependencies: r.Dependencies, Metadata: r.Metadata,
 		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 		ProvisionedBy: r.ProvisionedBy, ObservedProperties: r.ObservedProperties,

@@ -122,30 +122,28 @@ var (
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
 
-// These are the names of two JSON fields in a resource's state entry, and one possible value of the second. The first field says that the
-// resource's live properties must not be stored, because they may hold secrets. The second field gives the reason.
-const (
-	baselineRefusedField       = "observedBaselineRefused"
-	baselineRefusalReasonField = "observedBaselineRefusalReason"
-	refusedByCdkd              = "incomplete-resolution"
-)
+// refusedByCdkd is the reason for a refused baseline that an update removes, because the update resolves every reference.
+const refusedByCdkd = "incomplete-resolution"
 
 // AfterUpdate completes a resource's state entry after an in-place update. r is the entry from before the update, and next is the new one.
-// It copies the metadata, the counters for generated names, and the fields that Slipway does not know. It omits the fields in which cdkd,
+// It copies the metadata, the counters for generated names, the extensions and the unknown keys. It omits the fields in which cdkd,
 // another tool that writes this state format, described the old property values.
 func (r *Resource) AfterUpdate(next *Resource) {
 	next.Metadata = r.Metadata
 	next.NameGeneration = r.NameGeneration
 	next.NameGenerationHigh = r.NameGenerationHigh
+	next.Extensions = r.Extensions
 	next.Extra = without(r.Extra, collections.Set(describeSent))
-	if _, exists := next.Extra[baselineRefusedField]; !exists {
+	if !next.BaselineRefused() {
 		return
 	}
-	if string(next.Extra[baselineRefusalReasonField]) == `"`+refusedByCdkd+`"` {
-		delete(next.Extra, baselineRefusedField)
-		delete(next.Extra, baselineRefusalReasonField)
+
+	if next.Extensions.BaselineRefusalReason.Get() == refusedByCdkd {
+		next.Extensions.BaselineRefused.Clear()
+		next.Extensions.BaselineRefusalReason.Clear()
 		return
 	}
+
 	// Don't store the live properties. It is still unknown which of them hold secrets.
 	next.ObservedProperties = nil
 }

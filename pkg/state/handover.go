@@ -27,26 +27,22 @@ type Handover struct {
 // HandoverVersion is the format version of Handover. This release writes that version, and can resume a migration that uses it.
 const HandoverVersion = 1
 
-const (
-	handoverField = "slipwayHandover"
-	formerField   = "slipwayFormerly"
-)
-
 // Handover returns the stack's unfinished migration from or to CloudFormation, or nil if there is none or r is nil. If the stored value is
 // unreadable, the result has version 0.
 func (r *Record) Handover() *Handover {
-	if r == nil || r.Extra[handoverField] == nil {
+	if r == nil || !r.Extensions.Handover.Exists() {
 		return nil
 	}
-	h := &Handover{}
-	if unmarshal(r.Extra[handoverField], h) != nil {
-		return &Handover{}
-	}
-	return h
+	return new(r.Extensions.Handover.Get())
 }
 
 // SetHandover records an unfinished migration from or to CloudFormation. A nil h removes that information.
-func (r *Record) SetHandover(h *Handover) { r.Extra = withField(r.Extra, handoverField, h, h != nil) }
+func (r *Record) SetHandover(h *Handover) {
+	r.Extensions.Handover.Clear()
+	if h != nil {
+		r.Extensions.Handover.Set(*h)
+	}
+}
 
 // Refusal returns the error or warning that a command shows if it finds that a stack is in the middle of a migration from or to
 // CloudFormation. stack is the stack's name, or its address ACCOUNT/REGION/NAME, which the advised command then has.
@@ -74,12 +70,11 @@ type Former struct {
 // Former returns the name and ID that the stack had under CloudFormation. It returns the zero value if CloudFormation never managed the
 // stack.
 func (r *Record) Former() Former {
-	var f Former
-	if r == nil || r.Extra[formerField] == nil || unmarshal(r.Extra[formerField], &f) != nil {
+	if r == nil {
 		return Former{}
 	}
-	return f
+	return r.Extensions.Former.Get()
 }
 
 // SetFormer records the stack's name and ID under CloudFormation.
-func (r *Record) SetFormer(f Former) { r.Extra = withField(r.Extra, formerField, f, f != Former{}) }
+func (r *Record) SetFormer(f Former) { r.Extensions.Former.SetOrClear(f, f != Former{}) }

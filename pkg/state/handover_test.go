@@ -18,7 +18,7 @@ func TestAMigrationMarkIsStoredUntilItIsRemoved(t *testing.T) {
 	r.SetHandover(nil)
 	r = reloaded(t, r)
 	wantEqual(t, "the removed mark", nil, r.Handover())
-	wantEqual(t, "the remaining fields", nil, r.Extra)
+	wantEqual(t, "the remaining fields", 0, len(r.OptionalKeys()))
 }
 
 func TestAnUnreadableMigrationMarkStillBlocksTheStack(t *testing.T) {
@@ -50,5 +50,5 @@ func TestTheNameAndIDUnderCloudFormationAreStored(t *testing.T) {
 	r = reloaded(t, r)
 	wantEqual(t, "the stored values", former, r.Former())
 	r.SetFormer(Former{})
-	wantEqual(t, "the fields after the values are removed", nil, reloaded(t, r).Extra)
+	wantEqual(t, "the fields after the values are removed", 0, len(reloaded(t, r).OptionalKeys()))
 }

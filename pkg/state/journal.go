@@ -63,6 +63,7 @@ type Segment struct {
 	PreviousOutputs *PreviousOutputs `json:"previousOutputs,omitempty"`
 	// PreviousReads lists the exports and outputs of other stacks that a nested stack was using before the failed deploy.
 	PreviousReads *PreviousReads             `json:"previousCrossStackReads,omitempty"`
+	Extensions    SegmentExtensions          `json:"-"`
 	Extra         map[string]json.RawMessage `json:"-"`
 }
 
@@ -120,9 +121,11 @@ func (v *Journal) UnmarshalJSON(data []byte) error {
 	return intoWithExtra(data, (*plainJournal)(v), &v.Extra)
 }
 
-func (v Segment) MarshalJSON() ([]byte, error) { return withExtra(plainSegment(v), v.Extra) }
+func (v Segment) MarshalJSON() ([]byte, error) {
+	return withExtra(plainSegment(v), joinExtensions(v.Extensions, v.Extra))
+}
 func (v *Segment) UnmarshalJSON(data []byte) error {
-	return intoWithExtra(data, (*plainSegment)(v), &v.Extra)
+	return intoWithExtensions(data, (*plainSegment)(v), &v.Extensions, &v.Extra)
 }
 
 func (v CompletedOperation) MarshalJSON() ([]byte, error) {

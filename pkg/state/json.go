@@ -94,6 +94,15 @@ func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error 
 	return nil
 }
 
+// intoWithExtensions is like intoWithExtra, for a type that also has extensions.
+func intoWithExtensions[E any](data []byte, v any, extensions *E, extra *map[string]json.RawMessage) error {
+	if err := intoWithExtra(data, v, extra); err != nil {
+		return err
+	}
+	*extensions, *extra = splitExtensions[E](*extra)
+	return nil
+}
+
 // isField reports whether encoding/json reads a key into one of the fields. It also does so for another letter case. If such a key were
 // kept beside its field, its old value would replace the field's at the next read.
 func isField(fields map[string]bool, key string) bool {

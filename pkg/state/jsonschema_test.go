@@ -12,8 +12,8 @@ func TestJSONSchemas(t *testing.T) {
 	// Slipway prints a state file exactly as it is stored. The file may come from the cdkd tool, which omits more fields than Slipway does.
 	// The JSON schema therefore requires only these two fields.
 	resource.Required = []string{"physicalId", "resourceType"}
-	resource.Properties[constructPath] = &shapes.Schema{Type: "string"} // this field is in Resource.Extra, not in the struct
-	resource.Properties[baselineField] = shapes.Of(t, baselineJSON{}, shapes.Options{})
+	resource.Properties["constructPath"] = &shapes.Schema{Type: "string"} // this field is in Resource.Extensions, not in the struct
+	resource.Properties["slipwayBaseline"] = shapes.Of(t, Baseline{}, shapes.Options{})
 	o := shapes.Options{Own: map[reflect.Type]*shapes.Schema{reflect.TypeFor[Resource](): resource}}
 	o.Own[reflect.TypeFor[Orphan]()] = shapes.Of(t, orphanJSON{}, o)
 	o.Own[reflect.TypeFor[Superseded]()] = shapes.Of(t, supersededJSON{}, o)

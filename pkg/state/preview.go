@@ -1,21 +1,18 @@
 package state
 
-const previewField = "slipwayPreview"
-
 // Preview returns the name of the preview (a group of stacks that expires) that the stack belongs to, or "". Slipway uses the name to
 // notice that another stack reads outputs that will expire. It does not use the name to decide which resources a destroy may delete. That
 // depends only on the stack's separate metadata file, the Sidecar.
 func (r *Record) Preview() string {
-	var name string
-	if r == nil || r.Extra[previewField] == nil || unmarshal(r.Extra[previewField], &name) != nil {
+	if r == nil {
 		return ""
 	}
-	return name
+	return r.Extensions.Preview.Get()
 }
 
 // SetPreview records the name of the preview that the stack belongs to.
 func (r *Record) SetPreview(name string) {
 	if r.Preview() != name {
-		r.Extra = withField(r.Extra, previewField, name, name != "")
+		r.Extensions.Preview.SetOrClear(name, name != "")
 	}
 }

@@ -4,6 +4,9 @@
 // Keys and JSON are in the format of cdkd, another tool that deploys CDK apps (docs/maintainers/state-format.md), so the two tools can work on each
 // other's stacks. Writes of the state, the sidecar, the journal and the lock are conditional. The package makes no AWS calls itself. It
 // uses the objectstore.Store and the clock that it is given.
+//
+// Every key that Slipway reads or writes is a struct field. The optional keys, whose damage a file tolerates, are in the fields named
+// Extensions (see [Field]). The maps named Extra have the other keys, so that a save preserves them.
 package state
 
 import (
@@ -13,7 +16,7 @@ import (
 // SchemaVersion is the lowest version of state.json that Slipway writes. Slipway reads versions 1 to NewestVersion.
 const SchemaVersion = 8
 
-// Record is the state of one deployed stack, state.json. Extra preserves unknown fields across a read and a write.
+// Record is the state of one deployed stack, state.json. Extra preserves unknown keys across a read and a write.
 type Record struct {
 	Version     int
 	StackName   string
@@ -46,6 +49,7 @@ type Record struct {
 	SignalReceiver string
 	// LastModified is Unix milliseconds.
 	LastModified int64
+	Extensions   RecordExtensions
 	Extra        map[string]json.RawMessage
 
 	// LegacyETag is set if the state was read from the object key of format version 1, which has no region in it. Save then writes the state
@@ -80,6 +84,7 @@ type Resource struct {
 	NoEchoLeaves [][]any
 	// NoEchoAttributeNames lists the attributes that the provider declared secret.
 	NoEchoAttributeNames []string
+	Extensions           ResourceExtensions
 	Extra                map[string]json.RawMessage
 }
 

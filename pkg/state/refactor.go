@@ -23,12 +23,8 @@ const pendingMoves = "pendingMovesOut"
 
 // Moves returns the unfinished moves out of the stack.
 func (r *Record) Moves() []Move {
-	raw, there := r.Extra[pendingMoves]
-	if !there {
-		return nil
-	}
-	var moves []Move
-	if unmarshal(raw, &moves) != nil {
+	moves, err := r.Extensions.Moves.Read()
+	if err != nil {
 		// Decode has checked that this is a list of objects, so one of them must have a field of the wrong JSON type. Return one empty
 		// Move, so that the stack still counts as having an unfinished move.
 		return []Move{{}}

@@ -1,12 +1,9 @@
 package state
 
 import (
-	"encoding/json"
 	"reflect"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
@@ -22,59 +19,41 @@ type Resolved struct {
 	Value string   `json:"value"`
 }
 
-const resolvedField = "slipwayResolved"
-
 // SetResolved records the values that the resource's SSM references resolved to when they were sent to AWS. It replaces any earlier
 // values.
 func (r *Resource) SetResolved(list []Resolved) {
-	r.Extra = withField(r.Extra, resolvedField, list, len(list) > 0)
+	r.Extensions.Resolved.SetOrClear(list, len(list) > 0)
 }
 
 // SetResolved records the resolved values of the outputs, and reports whether they changed.
 func (r *Record) SetResolved(list []Resolved) (changed bool) {
-	was := resolvedAs(r.Outputs, r.Extra, true)
-	r.Extra = withField(r.Extra, resolvedField, list, len(list) > 0)
-	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extra, true))
+	was := resolvedAs(r.Outputs, r.Extensions.Resolved, true)
+	r.Extensions.Resolved.SetOrClear(list, len(list) > 0)
+	return !reflect.DeepEqual(was, resolvedAs(r.Outputs, r.Extensions.Resolved, true))
 }
 
 // Resolved returns the resource's non-secret SSM references with their resolved values; see SetResolved.
-func (r *Resource) Resolved() []Resolved { return resolvedIn(r.Extra) }
+func (r *Resource) Resolved() []Resolved { return resolvedIn(r.Extensions.Resolved) }
 
-func resolvedIn(extra map[string]json.RawMessage) []Resolved {
-	var list []Resolved
-	if raw := extra[resolvedField]; raw == nil || unmarshal(raw, &list) != nil {
-		return nil
-	}
-	return slices.DeleteFunc(list, func(at Resolved) bool { return len(at.Path) == 0 })
+func resolvedIn(stored Field[[]Resolved]) []Resolved {
+	return slices.DeleteFunc(stored.Get(), func(at Resolved) bool { return len(at.Path) == 0 })
 }
 
 // ResolvedProperties returns Properties with each reference to a non-secret SSM parameter replaced by the value that was sent to AWS.
 func (r *Resource) ResolvedProperties() map[string]any {
-	return resolvedAs(r.Properties, r.Extra, true)
+	return resolvedAs(r.Properties, r.Extensions.Resolved, true)
 }
 
 // ResolvedExports is like Exports, but replaces each {{resolve:ssm:…}} reference with the value that it resolved to. The state file stores
 // exports in this form too. cdkd, another tool that shares the state bucket, expects this form in the index of exports.
-func (r *Record) ResolvedExports() map[string]any { return resolvedAs(r.Exports(), r.Extra, true) }
-
-// withField returns a copy of fields in which name is set to v. If present is false, name is removed instead. The original map is not
-// modified.
-func withField(fields map[string]json.RawMessage, name string, v any, present bool) map[string]json.RawMessage {
-	if !present {
-		if fields[name] == nil {
-			return fields
-		}
-		return without(fields, map[string]bool{name: true})
-	}
-	with := collections.Merge(fields)
-	with[name], _ = format.Marshal(v) // encoding strings and booleans can't fail
-	return with
+func (r *Record) ResolvedExports() map[string]any {
+	return resolvedAs(r.Exports(), r.Extensions.Resolved, true)
 }
 
 // resolvedAs converts properties or outputs between their two forms. If values is true, it replaces each "{{resolve:ssm:…}}" reference with
 // its recorded value, as the state file stores it. If values is false, it puts the references back.
-func resolvedAs(fields map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
-	for _, at := range resolvedIn(extra) {
+func resolvedAs(fields map[string]any, stored Field[[]Resolved], values bool) map[string]any {
+	for _, at := range resolvedIn(stored) {
 		from := at.Value
 		to := at.Text
 		if values {

@@ -58,14 +58,17 @@ type Sidecar struct {
 	Assets *AssetUse `json:"assets,omitempty"`
 	// LastModified is Unix milliseconds.
 	LastModified int64                      `json:"lastModified"`
+	Extensions   SidecarExtensions          `json:"-"`
 	Extra        map[string]json.RawMessage `json:"-"`
 }
 
 type plainSidecar Sidecar
 
-func (v Sidecar) MarshalJSON() ([]byte, error) { return withExtra(plainSidecar(v), v.Extra) }
+func (v Sidecar) MarshalJSON() ([]byte, error) {
+	return withExtra(plainSidecar(v), joinExtensions(v.Extensions, v.Extra))
+}
 func (v *Sidecar) UnmarshalJSON(data []byte) error {
-	return intoWithExtra(data, (*plainSidecar)(v), &v.Extra)
+	return intoWithExtensions(data, (*plainSidecar)(v), &v.Extensions, &v.Extra)
 }
 
 // Generation holds the data that belongs to one version of a stack's state, such as the parameters and the template that produced it.
@@ -87,14 +90,17 @@ type Generation struct {
 	TemplateDigest string `json:"templateDigest,omitempty"`
 	// TerminationProtection is the setting of the last deploy, or nil if no deploy has recorded it.
 	TerminationProtection *bool                      `json:"terminationProtection,omitempty"`
+	Extensions            GenerationExtensions       `json:"-"`
 	Extra                 map[string]json.RawMessage `json:"-"`
 }
 
 type plainGeneration Generation
 
-func (v Generation) MarshalJSON() ([]byte, error) { return withExtra(plainGeneration(v), v.Extra) }
+func (v Generation) MarshalJSON() ([]byte, error) {
+	return withExtra(plainGeneration(v), joinExtensions(v.Extensions, v.Extra))
+}
 func (v *Generation) UnmarshalJSON(data []byte) error {
-	return intoWithExtra(data, (*plainGeneration)(v), &v.Extra)
+	return intoWithExtensions(data, (*plainGeneration)(v), &v.Extensions, &v.Extra)
 }
 
 // OldHalf is a superseded resource, such as the old resource of a replacement, that has not been deleted yet.

@@ -189,7 +189,7 @@ func TestAHandlerAlwaysGetsTheStackIDThatItHasSeen(t *testing.T) {
 	for name, edit := range map[string]func(r *state.Resource) (want any){
 		"a new resource": func(r *state.Resource) any { return r.Properties["Stack"] },
 		"a resource of release 0.3.0": func(r *state.Resource) any {
-			r.Extra = nil
+			r.Extensions = state.ResourceExtensions{}
 			return "" // the provider derives it
 		},
 		"a migrated resource": func(r *state.Resource) any {

@@ -34,7 +34,7 @@ func TestAGroupOfAnEarlierReleaseAndItsReplacementKeepTheIDAsTheirRef(t *testing
 	w := newWorld(t)
 	w.succeeded(w.deploy(usingGroup(object{"GroupName": "web"})))
 	w.editUnderSidecar(func(rec *state.Record) {
-		delete(rec.Resources["G"].Extra, "slipwayRef")
+		rec.Resources["G"].Extensions.Ref.Clear()
 		rec.Resources["T"].Properties["DisplayName"] = rec.Resources["G"].PhysicalID
 	})
 	w.succeeded(w.deploy(usingGroup(object{"GroupName": "web"})), did(counts{Unchanged: 2}))

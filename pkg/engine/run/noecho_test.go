@@ -316,12 +316,10 @@ func TestAConditionIsNotGuessedWhereItsOutcomeIsNotReadable(t *testing.T) {
 	template["Resources"].(object)["A"].(object)["Condition"] = "Strong"
 	w.deployWith(template, password(firstPassword))
 	w.editSidecar(func(c *state.Sidecar) {
-		if len(c.Next.Extra) != 1 {
-			t.Fatalf("the sidecar has %+v, want one extra field", c.Next)
+		if !c.Next.Extensions.Conditions.Exists() {
+			t.Fatalf("the sidecar has %+v, want recorded conditions", c.Next)
 		}
-		for name := range c.Next.Extra {
-			c.Next.Extra[name] = json.RawMessage(`"damaged"`)
-		}
+		c.Next.Extensions.Conditions = `"damaged"`
 	})
 	w.failed(w.deployWith(template, nil), says("the condition Strong can't be evaluated"))
 }

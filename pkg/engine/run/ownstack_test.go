@@ -130,7 +130,7 @@ func TestAMissingStackDoesNotCountAsADeletedResource(t *testing.T) {
 
 func TestAResourceThatCannotBeImportedIsRefusedInThePlan(t *testing.T) {
 	w, f := withMesh(t)
-	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["Mesh"].Extra = nil })
+	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["Mesh"].Extensions = state.ResourceExtensions{} })
 	w.failed(w.deploy(one("Mesh", mesh("one", "ALLOW_ALL"))), says("CloudFormation can't import"))
 	equal(t, 1, f.ChangeSets(), "there are %d change sets")
 }

@@ -36,7 +36,7 @@ func (w *world) appSidecar() *state.Sidecar {
 }
 
 func hasNoReuses(w *world, _ runlog.Header) string {
-	return unlike("the reuses in the sidecar", "", string(w.appSidecar().Extra["reuses"]))
+	return unlike("the reuses in the sidecar", "", string(w.appSidecar().Extensions.Reuses))
 }
 
 func TestTheAutomaticRollbackRevertsAReuse(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -79,7 +80,21 @@ func (a *App) Supersedes(stored *App) bool {
 }
 
 // AppOf returns the description of the CDK app that is stored in a stack's metadata file, or nil if there is none.
-func AppOf(sidecar *state.Sidecar) *App { return read[App](sidecar, appKey) }
+func AppOf(sidecar *state.Sidecar) *App {
+	if sidecar == nil {
+		return nil
+	}
+	return state.Field[*App](sidecar.Extensions.App).Get()
+}
 
 // Store writes the description of the CDK app to a stack's metadata file (its sidecar).
-func (a *App) Store(sidecar *state.Sidecar) error { return write(sidecar, appKey, a) }
+func (a *App) Store(sidecar *state.Sidecar) error {
+	if a == nil {
+		sidecar.Extensions.App = ""
+		return nil
+	}
+
+	text, err := format.Marshal(a)
+	sidecar.Extensions.App = state.Opaque(text)
+	return err
+}

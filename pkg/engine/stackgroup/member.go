@@ -1,16 +1,8 @@
 package stackgroup
 
 import (
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/state"
-)
-
-// A stack's sidecar (the metadata file next to its state) stores the stack's group and its CDK app under these keys. Earlier Slipway
-// releases preserve the values unchanged.
-const (
-	memberKey = "group"
-	appKey    = "app"
 )
 
 // Membership says which group a stack belongs to.
@@ -56,20 +48,29 @@ func KeyOf(r *state.Resource) string { return Key(r.ResourceType, r.PhysicalID) 
 // is the stack's state, or nil if there is none. A stack without state can still be in a group, because its first deploy may not have saved
 // any state yet.
 func MemberOf(rec *state.Record, sidecar *state.Sidecar) Member {
-	m := read[Member](sidecar, memberKey)
-	if m == nil || rec != nil && rec.StackInstanceID != m.Instance {
+	if sidecar == nil {
 		return Member{}
 	}
-	return *m
+
+	// A damaged value counts as no group. That is safe, because it never makes a caller delete anything.
+	m := state.Field[Member](sidecar.Extensions.Group).Get()
+	if rec != nil && rec.StackInstanceID != m.Instance {
+		return Member{}
+	}
+	return m
 }
 
 // Store writes the stack's group information to the stack's metadata file (its sidecar). If m is the zero value, Store removes that
 // information instead.
 func (m Member) Store(sidecar *state.Sidecar) error {
 	if m.Name == "" {
-		return write[Member](sidecar, memberKey, nil)
+		sidecar.Extensions.Group = ""
+		return nil
 	}
-	return write(sidecar, memberKey, &m)
+
+	text, err := format.Marshal(m)
+	sidecar.Extensions.Group = state.Opaque(text)
+	return err
 }
 
 // PreviewName returns the name of the stack's group if that group is a preview (a group that expires). Otherwise it returns "".
@@ -87,23 +88,3 @@ func (m Member) Disposable(key string) bool { return m.Preview && m.Created[key]
 // HasLeftovers reports whether the stack may have resources that its state does not list: retained resources, or log groups that AWS
 // created.
 func (m Member) HasLeftovers() bool { return len(m.Retained)+len(m.LogGroups) > 0 }
-
-// read decodes the value under a key in a stack's metadata file. It returns nil if the value is absent or damaged. That is safe, because a
-// nil result never makes a caller delete anything.
-func read[T any](sidecar *state.Sidecar, key string) *T {
-	var value *T
-	if sidecar == nil || sidecar.Extra[key] == nil || format.Unmarshal(sidecar.Extra[key], &value) != nil {
-		return nil
-	}
-	return value
-}
-
-func write[T any](sidecar *state.Sidecar, key string, value *T) (err error) {
-	sidecar.Extra = collections.Merge(sidecar.Extra)
-	if value == nil {
-		delete(sidecar.Extra, key)
-		return nil
-	}
-	sidecar.Extra[key], err = format.Marshal(value)
-	return err
-}

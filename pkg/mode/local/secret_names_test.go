@@ -71,10 +71,7 @@ func (s *namedSecrets) mark(marked bool) {
 	sidecar, etag, err := s.plane.States().LoadSidecar(s.Context(), s.stack, s.plane.region)
 	must(sidecar, err)(s.T)
 
-	delete(sidecar.Extra, "twoPartNames")
-	if marked {
-		sidecar.Extra["twoPartNames"] = []byte("true")
-	}
+	sidecar.Extensions.TwoPartNames.SetOrClear(true, marked)
 	must(s.plane.States().SaveSidecar(s.Context(), sidecar, etag))(s.T)
 }
 

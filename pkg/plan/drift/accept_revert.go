@@ -24,7 +24,7 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 	}
 	complete, unread := s.Baseline()
 	accepted.SetBaseline(baseline, complete, unread)
-	setList(&accepted, acceptedField, s.labelsAfterAccept(live, properties))
+	setAcceptedLabels(&accepted, s.labelsAfterAccept(live, properties))
 	return &accepted
 }
 

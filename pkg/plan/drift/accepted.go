@@ -1,7 +1,6 @@
 package drift
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -10,28 +9,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// acceptedField is the field of a state entry that has the labels of the accepted values (see place). Without it, an accepted value in the
-// baseline could not be told from a default of AWS.
-const acceptedField = "slipwayAccepted"
+// acceptedLabels returns the labels of the accepted values (see place).
+func acceptedLabels(r *state.Resource) []string { return r.Extensions.Accepted.Get() }
 
-func acceptedLabels(r *state.Resource) []string { return listIn(r, acceptedField) }
-
-// listIn returns the strings in a field of a state entry.
-func listIn(r *state.Resource, field string) (list []string) {
-	if json.Unmarshal(r.Extra[field], &list) != nil {
-		return nil
-	}
-	return list
-}
-
-// setList sets a field of a state entry, or removes it if the list is empty.
-func setList(r *state.Resource, field string, list []string) {
-	r.Extra = maps.Clone(r.Extra)
-	delete(r.Extra, field)
-	if len(list) > 0 {
-		raw, _ := json.Marshal(list) // Strings can always be encoded.
-		r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{field: raw})
-	}
+func setAcceptedLabels(r *state.Resource, labels []string) {
+	r.Extensions.Accepted.SetOrClear(labels, len(labels) > 0)
 }
 
 // propertyOf returns the name of the property that a label is in.
@@ -75,10 +57,10 @@ func forgetOverwritten(before, after Subject) {
 	if len(labels) == 0 {
 		return
 	}
-	setList(after.Resource, acceptedField, labels)
+	setAcceptedLabels(after.Resource, labels)
 	was := before.acceptedValues()
 	is := after.acceptedValues()
-	setList(after.Resource, acceptedField, slices.DeleteFunc(labels, func(label string) bool {
+	setAcceptedLabels(after.Resource, slices.DeleteFunc(labels, func(label string) bool {
 		return !slices.ContainsFunc(is[label], func(value string) bool { return slices.Contains(was[label], value) })
 	}))
 }
@@ -98,5 +80,5 @@ func RestoreBaseline(r, earlier *state.Resource, properties []string) {
 	_, unreadEarlier := earlier.Baseline()
 	r.SetBaseline(baseline, complete, append(slices.DeleteFunc(slices.Clone(unread), restored), slices.DeleteFunc(slices.Clone(unreadEarlier), other)...))
 	labels := append(slices.DeleteFunc(acceptedLabels(r), restored), slices.DeleteFunc(acceptedLabels(earlier), other)...)
-	setList(r, acceptedField, collections.SortUnique(labels))
+	setAcceptedLabels(r, collections.SortUnique(labels))
 }

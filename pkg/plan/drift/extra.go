@@ -189,15 +189,13 @@ func nameField(item any) string {
 	return ""
 }
 
-// extraField is the field of a state entry that has the paths of the lists in which an import has found extra items. It has no values,
-// because somebody may have typed a secret into one.
-const extraField = "slipwayExtraItems"
-
 // ExtraPaths returns the paths of the lists in which an import has found extra items.
-func ExtraPaths(r *state.Resource) []string { return listIn(r, extraField) }
+func ExtraPaths(r *state.Resource) []string { return r.Extensions.ExtraItems.Get() }
 
 // SetExtraPaths records the paths that ExtraPaths returns.
-func SetExtraPaths(r *state.Resource, paths []string) { setList(r, extraField, paths) }
+func SetExtraPaths(r *state.Resource, paths []string) {
+	r.Extensions.ExtraItems.SetOrClear(paths, len(paths) > 0)
+}
 
 // ExtraAtRisk returns those of ExtraPaths whose extra items an update may remove. The update changes the given properties, and goes
 // through the given route.

@@ -2,10 +2,8 @@
 package customresource
 
 import (
-	"encoding/json"
 	"reflect"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -24,26 +22,15 @@ func HandlerChanges(was *state.Resource, typeName string, properties map[string]
 	return was.ResourceType != typeName || known && !reflect.DeepEqual(token, properties[ServiceToken])
 }
 
-// stackIDField is the field in a state entry that stores the StackId sent to the custom resource's handler.
-const stackIDField = "slipwayStackId"
-
 // StackID returns the StackId that was sent to a custom resource's handler. It returns "" if the state entry does not record one. The
 // caller should then use DerivedStackID.
-func StackID(r *state.Resource) string {
-	var id string
-	if json.Unmarshal(r.Extra[stackIDField], &id) != nil {
-		return ""
-	}
-	return id
-}
+func StackID(r *state.Resource) string { return r.Extensions.StackID.Get() }
 
 // SetStackID records the StackId of a custom resource. It ignores other resources, and an empty ID.
 func SetStackID(r *state.Resource, id string) {
-	if id == "" || !resourcetype.IsCustom(r.ResourceType) {
-		return
+	if id != "" && resourcetype.IsCustom(r.ResourceType) {
+		r.Extensions.StackID.Set(id)
 	}
-	raw, _ := json.Marshal(id) // a string can always be encoded
-	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{stackIDField: raw})
 }
 
 // DerivedStackID computes a StackId from a stack's account, region and name. Releases up to 0.3.0 sent this value to every custom resource

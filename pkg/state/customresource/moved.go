@@ -1,15 +1,11 @@
 package customresource
 
 import (
-	"encoding/json"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-const leftByField = "slipwayLeftBy"
 
 // MarkMoved lets one of the CDK's custom resources get the handler of the stack that it has moved to, in its next update.
 func MarkMoved(r *state.Resource) { r.UnsettledProperties = []string{ServiceToken} }
@@ -21,15 +17,14 @@ func HasMoved(r *state.Resource) bool {
 
 // WithLeftBy returns an entry which records that a resource that it refers to has been moved or released.
 func WithLeftBy(r state.Resource, physicalID string) *state.Resource {
-	raw, _ := json.Marshal(physicalID) // a string can always be encoded
-	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{leftByField: raw})
+	r.Extensions.LeftBy.Set(physicalID)
 	return &r
 }
 
 // LeftBy returns the ID that WithLeftBy has recorded, or "". r may be nil.
 func LeftBy(r *state.Resource) (physicalID string) {
-	if r != nil && r.Extra[leftByField] != nil {
-		_ = json.Unmarshal(r.Extra[leftByField], &physicalID) // Any other value counts as none.
+	if r == nil {
+		return ""
 	}
-	return physicalID
+	return r.Extensions.LeftBy.Get()
 }

@@ -1,15 +1,13 @@
 // Package ownstack has the rules for deploying a single resource in its own CloudFormation stack. Slipway does that only as a last resort.
 // The provider is in pkg/providers/lastresort.
 //
-// Such a resource still has an ordinary entry in Slipway's state, with its physical ID and the provider that can read it. One extra field
+// Such a resource still has an ordinary entry in Slipway's state, with its physical ID and the provider that can read it. One extension
 // in the entry (see Mark) identifies the CloudFormation stack. A tool that ignores that field still finds the right resource.
 package ownstack
 
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -25,8 +23,6 @@ const (
 	Prefix = "slipway-resource-"
 	// MaxTemplate is the size in bytes of the largest template that CloudFormation accepts in a request.
 	MaxTemplate = 51_200
-
-	markKey = "slipwayOwnStack"
 )
 
 // Actions returns the IAM actions that Slipway needs to deploy a resource in a CloudFormation stack of its own.
@@ -38,27 +34,17 @@ func Actions() []string {
 }
 
 // Mark is the part of a resource's state entry that identifies the resource's own CloudFormation stack.
-type Mark struct {
-	// StackID is the ID of the CloudFormation stack. It is empty in the sandbox (the simulated AWS), which has no CloudFormation stacks.
-	StackID string `json:"stackId"`
-	// Ref is the value that Ref returns for the resource in its own CloudFormation stack.
-	Ref string `json:"ref"`
-	// Digest is a hash of the entry's properties, taken when the stack was last changed.
-	Digest string `json:"digest"`
-}
+type Mark state.OwnStack
 
 // Of returns the Mark in a state entry, or nil if the entry has none. r may be nil.
 func Of(r *state.Resource) *Mark {
-	if r == nil || r.Extra[markKey] == nil {
+	if r == nil || !r.Extensions.OwnStack.Exists() {
 		return nil
 	}
-	var mark Mark
-	if json.Unmarshal(r.Extra[markKey], &mark) != nil {
-		// The field is damaged. An empty Mark, unlike nil, keeps the resource assigned to the provider that deploys it through
-		// CloudFormation. That provider then treats the CloudFormation stack as missing.
-		return &Mark{}
-	}
-	return &mark
+
+	// A damaged field gives an empty Mark. Unlike nil, that keeps the resource assigned to the provider that deploys it through
+	// CloudFormation. That provider then treats the CloudFormation stack as missing.
+	return new(Mark(r.Extensions.OwnStack.Get()))
 }
 
 // Stale reports whether the entry's properties have changed without an update of the CloudFormation stack, for example in a deploy by an
@@ -67,11 +53,7 @@ func (m *Mark) Stale(r *state.Resource) bool { return m.Digest != digest(r) }
 
 // Set adds a Mark to a state entry, to record that the given CloudFormation stack has deployed the entry's current properties.
 func Set(r *state.Resource, stackID, ref string) {
-	mark, _ := json.Marshal(Mark{StackID: stackID, Ref: ref, Digest: digest(r)}) // Strings can always be encoded.
-	extra := map[string]json.RawMessage{}
-	maps.Copy(extra, r.Extra)
-	extra[markKey] = mark
-	r.Extra = extra
+	r.Extensions.OwnStack.Set(state.OwnStack{StackID: stackID, Ref: ref, Digest: digest(r)})
 }
 
 func digest(r *state.Resource) string {

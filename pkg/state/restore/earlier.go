@@ -1,9 +1,6 @@
 package restore
 
 import (
-	"encoding/json"
-	"strconv"
-
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -37,18 +34,13 @@ func WithPins(properties map[string]any, pinned map[string]string) map[string]an
 	}).(map[string]any)
 }
 
-const revisionField = "slipwayRevision"
-
 // Revision counts the updates of a resource whose value has versions in AWS. It is 0 for other resources.
-func Revision(r *state.Resource) int {
-	n, _ := strconv.Atoi(string(r.Extra[revisionField]))
-	return n
-}
+func Revision(r *state.Resource) int { return r.Extensions.Revision.Get() }
 
 // CountUpdate advances the revision.
 func CountUpdate(r *state.Resource) {
 	if resourcetype.Of(r.ResourceType).GeneratedBy != "" {
-		r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{revisionField: json.RawMessage(strconv.Itoa(Revision(r) + 1))})
+		r.Extensions.Revision.Set(Revision(r) + 1)
 	}
 }
 

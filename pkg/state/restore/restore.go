@@ -6,7 +6,6 @@
 package restore
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -73,17 +72,13 @@ const ssmPrefix = "the SSM parameter "
 // IsSSMKey reports whether a key is a result of SSMKey.
 func IsSSMKey(key string) bool { return strings.HasPrefix(key, ssmPrefix) }
 
-// OutsideKey is the key in state.Generation.Extra that stores the values that a deploy read from outside its stack (see Outside).
-const OutsideKey = "outside"
-
 // OutsideOf returns the values that a deploy read from outside its stack, as recorded in the state's sidecar file. It returns nil if gen
 // is nil or was written by an earlier release.
 func OutsideOf(gen *state.Generation) Outside {
-	var values Outside
-	if gen == nil || json.Unmarshal(gen.Extra[OutsideKey], &values) != nil {
+	if gen == nil {
 		return nil
 	}
-	return values
+	return gen.Extensions.Outside.Get()
 }
 
 // Spec tells the deploy of a stack about the resources and values that earlier deploys used, so that it can restore them. It comes from a

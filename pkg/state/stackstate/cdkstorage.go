@@ -3,25 +3,17 @@ package stackstate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// cdkStorageKey is the key in state.Generation.Extra that marks an outermost stack which keeps its assets in the storage of cdk bootstrap.
-//
-// The mark is part of a generation for two reasons. A migration saves it in the same step as the state. And release 0.6.0, which ignores
-// the mark, drops it in the deploy that moves the assets, so that a later deploy does not move them back.
-const cdkStorageKey = "cdkAssetStorage"
-
 // KeepsCDKStorage reports whether a generation has the mark of a stack that keeps the asset storage of cdk bootstrap.
-func KeepsCDKStorage(gen state.Generation) bool { return gen.Extra[cdkStorageKey] != nil }
+func KeepsCDKStorage(gen state.Generation) bool { return gen.Extensions.CDKStorage.Exists() }
 
 // WithCDKStorage returns a generation with the mark that KeepsCDKStorage looks for.
 func WithCDKStorage(gen state.Generation) state.Generation {
-	gen.Extra = collections.Merge(gen.Extra, map[string]json.RawMessage{cdkStorageKey: json.RawMessage("true")})
+	gen.Extensions.CDKStorage.Set(true)
 	return gen
 }
 

@@ -1,35 +1,25 @@
 // Package unfinished reads and writes the mark of a resource whose create or update has ended before the resource was stable.
 //
-// The mark is an extra field of an ordinary state entry. A tool that ignores it still sends the properties that the entry lists as
+// The mark is an extension of an ordinary state entry. A tool that ignores it still sends the properties that the entry lists as
 // unsettled.
 package unfinished
 
 import (
-	"encoding/json"
-	"maps"
-
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-const (
-	markKey   = "slipwayUnfinished"
-	policyKey = "slipwayUpdatePolicy"
-)
-
 // Of returns the mark of an entry, or nil if it has none. r may be nil.
 func Of(r *state.Resource) *provider.Unfinished {
-	if r == nil || r.Extra[markKey] == nil {
+	if r == nil || !r.Extensions.Unfinished.Exists() {
 		return nil
 	}
 
-	var mark provider.Unfinished
-	if json.Unmarshal(r.Extra[markKey], &mark) != nil {
+	mark, err := r.Extensions.Unfinished.Read()
+	if err != nil {
 		return &provider.Unfinished{Partial: true} // A damaged mark does not prove any write.
 	}
-	return &mark
+	return new(provider.Unfinished(mark))
 }
 
 // Mark marks an entry as unfinished. What an existing mark says about a create or a rolling update stays true.
@@ -38,11 +28,11 @@ func Mark(r *state.Resource, mark provider.Unfinished) {
 		mark.Create = mark.Create || earlier.Create
 		mark.Spreading = mark.Spreading || earlier.Spreading
 	}
-	set(r, markKey, mark)
+	r.Extensions.Unfinished.Set(state.Unfinished(mark))
 }
 
 // Clear removes the mark of an entry.
-func Clear(r *state.Resource) { remove(r, markKey) }
+func Clear(r *state.Resource) { r.Extensions.Unfinished.Clear() }
 
 // Awaits reports whether a deploy of an entry's own properties takes over a wait. An update that was cut off is sent again instead.
 func Awaits(r *state.Resource) bool {
@@ -57,31 +47,13 @@ func Skippable(r *state.Resource) bool {
 
 // UpdatePolicy returns the resolved UpdatePolicy of a group's last update, for a rollback that has no template. r may be nil.
 func UpdatePolicy(r *state.Resource) map[string]any {
-	var policy map[string]any
-	if r == nil || r.Extra[policyKey] == nil || format.Unmarshal(r.Extra[policyKey], &policy) != nil {
+	if r == nil {
 		return nil
 	}
-	return policy
+	return r.Extensions.UpdatePolicy.Get()
 }
 
 // SetUpdatePolicy records the result of UpdatePolicy, which may be nil.
 func SetUpdatePolicy(r *state.Resource, policy map[string]any) {
-	if len(policy) == 0 {
-		remove(r, policyKey)
-		return
-	}
-	set(r, policyKey, policy)
-}
-
-// set and remove copy the map of extra fields, because the copies of an entry share it.
-func set(r *state.Resource, key string, value any) {
-	raw, _ := format.Marshal(value) // The value has only what JSON can express.
-	r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{key: raw})
-}
-
-func remove(r *state.Resource, key string) {
-	if r.Extra[key] != nil {
-		r.Extra = maps.Clone(r.Extra)
-		delete(r.Extra, key)
-	}
+	r.Extensions.UpdatePolicy.SetOrClear(policy, len(policy) > 0)
 }

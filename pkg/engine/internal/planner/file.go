@@ -143,6 +143,7 @@ func (f File) Interim(ws *workingstate.State) state.Generation {
 		gen.Parameters = was.Parameters
 		gen.NoEcho = was.NoEcho
 		gen.TerminationProtection = was.TerminationProtection
+		gen.Extensions = was.Extensions
 		gen.Extra = was.Extra
 	}
 	return f.Facts.WithZones(gen)

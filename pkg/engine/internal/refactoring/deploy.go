@@ -86,7 +86,7 @@ func (r *refactoring) requireIdle(ctx context.Context, st *statecmd.Stack) error
 
 // carryAssets notes in each outermost stack whose assets it has gained. A control plane then does not judge their publishers again.
 // A new stack also keeps the asset storage of cdk bootstrap if a source does.
-func (r *refactoring) carryAssets() (err error) {
+func (r *refactoring) carryAssets() {
 	roots := map[addrs.StackRef]*statecmd.Stack{}
 	for _, st := range r.roots {
 		roots[st.StackRef] = st
@@ -104,12 +104,9 @@ func (r *refactoring) carryAssets() (err error) {
 		if from == to || use == nil || len(use.Resources[m.from.id]) == 0 {
 			continue
 		}
-		if to.Generation, err = workingstate.WithMovedAssets(to.Generation, use.Resources[m.from.id], from.StackRef); err != nil {
-			return err
-		}
+		to.Generation = workingstate.WithMovedAssets(to.Generation, use.Resources[m.from.id], from.StackRef)
 		to.Working.Changed = true
 	}
-	return nil
 }
 
 // record remembers the moves under their sources, and under the other addresses of their chains in the app's file.

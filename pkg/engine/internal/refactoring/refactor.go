@@ -255,9 +255,7 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 		}
 	}
 	r.redirectReaders()
-	if err := r.carryAssets(); err != nil {
-		return err
-	}
+	r.carryAssets()
 	if err := r.keepInPreview(ctx); err != nil {
 		return err
 	}

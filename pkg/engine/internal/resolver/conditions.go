@@ -2,7 +2,6 @@ package resolver
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -77,18 +77,18 @@ func (p *parameters) conditions(ctx context.Context, f *FactSet) (map[string]boo
 	values, diags := intrinsic.EvaluateConditions(t, f.values(), f.Pseudo)
 	for name, basis := range secretBases {
 		if f.NoEcho.Conditions == nil {
-			f.NoEcho.Conditions = map[string]secrets.RecordedCondition{}
+			f.NoEcho.Conditions = map[string]state.RecordedCondition{}
 		}
-		f.NoEcho.Conditions[name] = secrets.RecordedCondition{Value: values[name], Basis: basis}
+		f.NoEcho.Conditions[name] = state.RecordedCondition{Value: values[name], Basis: basis}
 	}
 	return values, diags, nil
 }
 
-func (p *parameters) recordedConditions() (recorded map[string]secrets.RecordedCondition) {
-	if p.gen == nil || json.Unmarshal(p.gen.Extra[conditionsKey], &recorded) != nil {
+func (p *parameters) recordedConditions() map[string]state.RecordedCondition {
+	if p.gen == nil {
 		return nil
 	}
-	return recorded
+	return p.gen.Extensions.Conditions.Get()
 }
 
 // unchangedConditions returns the conditions of a nested stack that keep their recorded result, because the parent passes the same secrets

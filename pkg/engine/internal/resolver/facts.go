@@ -3,7 +3,6 @@ package resolver
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -237,17 +235,8 @@ func (f FactSet) OutsideDigest() string {
 // Generation returns what the sidecar will store about the parameters of each state that the run saves.
 func (f FactSet) Generation(given map[string]string) state.Generation {
 	gen := state.Generation{Account: f.Pseudo.AccountID, Parameters: given, NoEcho: f.NoEcho.Recorded}
-	store := func(key string, value any) {
-		if raw, err := format.Marshal(value); err == nil {
-			gen.Extra = collections.Merge(gen.Extra, map[string]json.RawMessage{key: raw})
-		}
-	}
-	if len(f.NoEcho.Conditions) > 0 {
-		store(conditionsKey, f.NoEcho.Conditions)
-	}
-	if len(f.Outside) > 0 {
-		store(restore.OutsideKey, f.Outside)
-	}
+	gen.Extensions.Conditions.SetOrClear(f.NoEcho.Conditions, len(f.NoEcho.Conditions) > 0)
+	gen.Extensions.Outside.SetOrClear(f.Outside, len(f.Outside) > 0)
 	return f.WithZones(gen)
 }
 
@@ -334,6 +323,3 @@ func namedAfter(rec *state.Record, name string) bool {
 	}
 	return false
 }
-
-// conditionsKey is the key in state.Generation.Extra for the conditions that depend on NoEcho parameters.
-const conditionsKey = "noEchoConditions"

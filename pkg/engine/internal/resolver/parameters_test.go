@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -74,11 +75,11 @@ func TestThePlanThatWasShownIsBoundToItsParameters(t *testing.T) {
 func TestWhatTheSidecarSaysOfParameters(t *testing.T) {
 	given, recorded := map[string]string{"P": "p"}, map[string]string{"S": "digest"}
 	gen := FactSet{NoEcho: secrets.NoEcho{Recorded: recorded}}.Generation(given)
-	if gen.Extra != nil || !maps.Equal(gen.Parameters, given) || !maps.Equal(gen.NoEcho, recorded) {
+	if gen.Extensions != (state.GenerationExtensions{}) || !maps.Equal(gen.Parameters, given) || !maps.Equal(gen.NoEcho, recorded) {
 		t.Errorf("got %+v, want only the parameters %v and the NoEcho entries %v", gen, given, recorded)
 	}
-	gen = FactSet{NoEcho: secrets.NoEcho{Conditions: map[string]secrets.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
-	if got := string(gen.Extra[conditionsKey]); got != `{"C":{"value":true,"basis":"b"}}` {
+	gen = FactSet{NoEcho: secrets.NoEcho{Conditions: map[string]state.RecordedCondition{"C": {Value: true, Basis: "b"}}}}.Generation(given)
+	if got := string(gen.Extensions.Conditions); got != `{"C":{"value":true,"basis":"b"}}` {
 		t.Errorf("conditions %s", got)
 	}
 }

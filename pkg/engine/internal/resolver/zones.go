@@ -2,7 +2,6 @@ package resolver
 
 import (
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -10,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -29,18 +27,13 @@ type DefaultSubnets interface {
 	DefaultZones(ctx context.Context, account, region string) ([]string, error)
 }
 
-// These are the keys of FactSet.Zones and FactSet.OmittedZones in state.Generation.Extra. Release 0.6.0 reads only the second.
-const (
-	zonesKey        = "zones"
-	omittedZonesKey = "omittedZones"
-)
-
 // WithZones returns gen with the stack's zones. Every state that may use these zones must be saved with them.
 func (f FactSet) WithZones(gen state.Generation) state.Generation {
-	for key, zones := range map[string]map[string][]string{zonesKey: f.Zones, omittedZonesKey: f.OmittedZones} {
-		if raw, err := format.Marshal(zones); err == nil && len(zones) > 0 {
-			gen.Extra = collections.Merge(gen.Extra, map[string]json.RawMessage{key: raw})
-		}
+	if len(f.Zones) > 0 {
+		gen.Extensions.Zones.Set(f.Zones)
+	}
+	if len(f.OmittedZones) > 0 {
+		gen.Extensions.OmittedZones.Set(f.OmittedZones)
 	}
 	return gen
 }
@@ -99,14 +92,12 @@ func without(zones, others []string) []string {
 
 // storedZones returns what a stack's sidecar has about the zones of a region.
 func storedZones(ws *workingstate.State, region string) zoneChoice {
-	stored := func(key string) []string {
-		var byRegion map[string][]string
-		if ws.Persisted == nil || ws.Generation == nil || json.Unmarshal(ws.Generation.Extra[key], &byRegion) != nil {
-			return nil
-		}
-		return byRegion[region]
+	if ws.Persisted == nil || ws.Generation == nil {
+		return zoneChoice{}
 	}
-	return zoneChoice{zones: stored(zonesKey), omitted: stored(omittedZonesKey)}
+
+	stored := ws.Generation.Extensions
+	return zoneChoice{zones: stored.Zones.Get()[region], omitted: stored.OmittedZones.Get()[region]}
 }
 
 // zonesOf returns the zones of a deployed stack. chosen is false if the stack does not depend on them yet. A stack of an earlier release

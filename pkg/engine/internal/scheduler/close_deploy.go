@@ -156,9 +156,7 @@ func (d *finishedDeploy) recordUses() error {
 	if err := recordGroup(ws, d.req, d.file); err != nil {
 		return err
 	}
-	if err := ws.MarkOrphansReported(); err != nil {
-		return err
-	}
+	ws.MarkOrphansReported()
 	parentMayRollBack := d.stack.Passed != nil && d.stack.Passed.Hold
 	if !parentMayRollBack {
 		ws.DropReplacedSecrets()

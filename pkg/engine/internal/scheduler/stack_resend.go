@@ -25,7 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// This file is the one place that decides what happens to a stale resource (workingstate.Stale), in a deploy and in a rollback.
+// This file is the one place that decides what happens to a stale resource (state.Stale), in a deploy and in a rollback.
 
 // resendStale changes the input of an operation on a stale resource. If the resource is gone, the operation creates it. Otherwise it sends
 // the properties that refer to the recreated resource. in must have its properties, and the action that they alone would need.

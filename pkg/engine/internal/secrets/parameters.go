@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -30,18 +31,11 @@ type NoEcho struct {
 	Digests  map[string]string `json:"digests,omitempty"`
 	Recorded map[string]string `json:"recorded,omitempty"`
 	// Conditions has the conditions that depend on NoEcho parameters, as they will be saved in the sidecar.
-	Conditions map[string]RecordedCondition `json:"conditions,omitempty"`
+	Conditions map[string]state.RecordedCondition `json:"conditions,omitempty"`
 }
 
 // Keeps reports whether a parameter is kept, which means that this run does not have its value.
 func (n NoEcho) Keeps(parameter string) bool { return slices.Contains(n.Kept, parameter) }
-
-// RecordedCondition is the result of a condition that depends on a NoEcho parameter. A later deploy that is not given the parameter reuses
-// the result. Basis is a digest of everything else that the condition depends on.
-type RecordedCondition struct {
-	Value bool   `json:"value"`
-	Basis string `json:"basis"`
-}
 
 // DivideParameters splits a stack's parameter values into those that may be stored and those that are secret. The value of a parameter that
 // the template does not declare counts as secret: the planner will reject it, but it must not be stored until then.

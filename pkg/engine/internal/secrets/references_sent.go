@@ -2,23 +2,16 @@ package secrets
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"maps"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// sentField has keyed digests of the secrets that a resource was sent, by the path of the dynamic reference. The digest of "" shows
-// whether the key is still the same.
-const sentField = "slipwaySent"
-
-// sentDigests returns the content of sentField for the given values, which are by path.
+// sentDigests returns the content of state.ResourceExtensions.SentSecrets for the given values, which are by path.
 func (vault Vault) sentDigests(ctx context.Context, in runstore.OperationInput, physicalID string, values map[string]any) (map[string]string, error) {
 	digested := map[string]any{"": ""}
 	for path, value := range values {
@@ -41,8 +34,7 @@ func (vault Vault) sentDigests(ctx context.Context, in runstore.OperationInput, 
 // secret ones. It returns a warning if there can be no digests.
 func (vault Vault) RecordSent(ctx context.Context, in runstore.OperationInput, after *state.Resource) (warning string) {
 	after.SetResolved(vault.Sent(ctx, in, after.Properties))
-	after.Extra = maps.Clone(after.Extra)
-	delete(after.Extra, sentField)
+	after.Extensions.SentSecrets.Clear()
 	if vault.Vault == nil || vault.operation == nil || len(vault.operation.digested) == 0 || provider.IsCustom(after.ResourceType) {
 		return ""
 	}
@@ -51,8 +43,7 @@ func (vault Vault) RecordSent(ctx context.Context, in runstore.OperationInput, a
 	if err != nil {
 		return "the next update won't notice a new value of a secret that the resource does not return: " + err.Error()
 	}
-	raw, _ := json.Marshal(digests) // strings can always be encoded
-	after.Extra = collections.Merge(after.Extra, map[string]json.RawMessage{sentField: raw})
+	after.Extensions.SentSecrets.Set(digests)
 	return ""
 }
 
@@ -69,9 +60,9 @@ const (
 
 // compareWithSent compares a value with the digest that the state has for a path.
 func (r *references) compareWithSent(ctx context.Context, at jsonvalue.Path, value any) (comparison, error) {
-	var was map[string]string
+	was := r.before.Extensions.SentSecrets.Get()
 	path := at.Key()
-	if json.Unmarshal(r.before.Extra[sentField], &was) != nil || was[path] == "" {
+	if was[path] == "" {
 		return notRecorded, nil
 	}
 	if r.vault.Vault == nil {

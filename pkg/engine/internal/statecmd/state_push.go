@@ -116,13 +116,13 @@ func checkIsEdit(current, rec *state.Record) (problems diag.Diagnostics) {
 			}
 		}
 	}
-	unknown("", rec.Extra, current.Extra)
+	unknown("", rec.OptionalKeys(), current.OptionalKeys())
 	known := map[string]json.RawMessage{}
 	for _, r := range current.Resources {
-		maps.Copy(known, r.Extra)
+		maps.Copy(known, r.OptionalKeys())
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		unknown(id, rec.Resources[id].Extra, known)
+		unknown(id, rec.Resources[id].OptionalKeys(), known)
 	}
 	return problems
 }

@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 
@@ -11,37 +10,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// crossStackKey is the key of crossstack.Stored in state.Generation.Extra.
-const crossStackKey = "crossStack"
-
 // storedCrossStack returns what the sidecar has about the persisted state's exports and imports. It returns nothing if another tool has
 // written the state, or if the data is damaged. All readers treat missing data as the worse case.
 func (ws *State) storedCrossStack() crossstack.Stored {
-	var stored crossstack.Stored
-	if ws.Generation == nil || ws.Unmatched || json.Unmarshal(ws.Generation.Extra[crossStackKey], &stored) != nil {
+	if ws.Generation == nil || ws.Unmatched {
 		return crossstack.Stored{}
 	}
-	return stored
+	return state.Field[crossstack.Stored](ws.Generation.Extensions.CrossStack).Get()
 }
 
-// encodeCrossStack returns nil if there is nothing to store.
-func encodeCrossStack(stored crossstack.Stored) json.RawMessage {
+// encodeCrossStack returns "" if there is nothing to store.
+func encodeCrossStack(stored crossstack.Stored) state.Opaque {
 	if len(stored.Sources)+len(stored.Readers)+len(stored.Imports)+len(stored.Dependencies) == 0 {
-		return nil
+		return ""
 	}
-	raw, _ := json.Marshal(stored) // Strings can always be encoded.
-	return raw
-}
-
-// withCrossStack returns a copy of a generation's extra fields that has ws.CrossStack.
-func (ws *State) withCrossStack(extra map[string]json.RawMessage) map[string]json.RawMessage {
-	all := map[string]json.RawMessage{}
-	maps.Copy(all, extra)
-	delete(all, crossStackKey)
-	if raw := encodeCrossStack(ws.CrossStack); raw != nil {
-		all[crossStackKey] = raw
-	}
-	return all
+	return state.Opaque(state.FieldOf(stored))
 }
 
 // ImportedValues returns the values of other stacks that the stack may use, at least one for each import and output in its state.

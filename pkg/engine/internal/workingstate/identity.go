@@ -3,10 +3,8 @@ package workingstate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -56,7 +54,7 @@ func (id Identity) Begin(ws *State) {
 		return
 	}
 	if id.BalancedNames {
-		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{balancedNamesKey: json.RawMessage("true")})
+		ws.Sidecar.Extensions.BalancedNames.Set(true)
 	}
 	if id.TwoPartNames {
 		ws.MarkTwoPartNames()
@@ -123,12 +121,6 @@ func (f IdentityFinder) Identify(ctx context.Context, ref addrs.StateAddress, re
 	return id, nil
 }
 
-// These keys of the sidecar record the rules for a stack's generated names.
-const (
-	balancedNamesKey = "balancedNames"
-	twoPartNamesKey  = "twoPartNames"
-)
-
 // controlPlanePrefix begins the name of every control plane's stack.
 const controlPlanePrefix = "SlipwayControlPlane"
 
@@ -147,7 +139,7 @@ func (f IdentityFinder) HasBalancedNames(ctx context.Context, at addrs.StateAddr
 
 // BalancedNames reports what the stack's sidecar has recorded.
 func (ws *State) BalancedNames() bool {
-	return ws.Sidecar != nil && ws.Sidecar.Extra[balancedNamesKey] != nil
+	return ws.Sidecar != nil && ws.Sidecar.Extensions.BalancedNames.Exists()
 }
 
 // getsTwoPartNames returns Identity.TwoPartNames for a new stack with an instance ID. A nested stack follows its root stack, because users'
@@ -173,10 +165,10 @@ func (id Identity) NamesInTwoParts(ws *State) bool {
 
 // HasTwoPartNames reports what the stack's sidecar has recorded.
 func (ws *State) HasTwoPartNames() bool {
-	return ws.Sidecar != nil && ws.Sidecar.Extra[twoPartNamesKey] != nil
+	return ws.Sidecar != nil && ws.Sidecar.Extensions.TwoPartNames.Exists()
 }
 
 // MarkTwoPartNames records in the sidecar that the stack's new secrets get generated names with one hyphen.
 func (ws *State) MarkTwoPartNames() {
-	ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{twoPartNamesKey: json.RawMessage("true")})
+	ws.Sidecar.Extensions.TwoPartNames.Set(true)
 }

@@ -13,7 +13,7 @@ import (
 func (ws *State) markRevertedFailures(r plan.Replay, journal *state.Journal) {
 	for i, e := range r.Entries {
 		seg := journal.Segments[e.Segment]
-		rolledBack := seg.Reason == state.ReasonRollbackClean && seriesIn(seg.Extra) != ""
+		rolledBack := seg.Reason == state.ReasonRollbackClean && seg.Extensions.Series.Get() != ""
 		hasRemnant := slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return old.Remnant && old.LogicalID == e.LogicalID })
 		if e.Failed && e.Fate == plan.EntryLeft && rolledBack && !hasRemnant {
 			r.Entries[i].Fate = plan.EntryReverted

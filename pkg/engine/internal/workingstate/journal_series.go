@@ -3,10 +3,8 @@ package workingstate
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
@@ -17,36 +15,20 @@ import (
 // To recognize such a segment, the sidecar names the current series of segments, and each segment names the series in which it was written.
 // A series begins with the run that creates the stack or deletes its journal, and is named after that run. No clocks are compared.
 
-// seriesKey is the field of the sidecar and of a segment that names a series.
-const seriesKey = "slipwaySeries"
-
 // seriesOf returns the name of the series that a run begins. It is not the run's ID, because gc keeps every run that a sidecar mentions.
 func seriesOf(runID string) string { return runstore.Digest(runID)[:16] }
-
-func seriesIn(extra map[string]json.RawMessage) string {
-	var series string
-	if json.Unmarshal(extra[seriesKey], &series) != nil {
-		return ""
-	}
-	return series
-}
-
-func withSeries(extra map[string]json.RawMessage, series string) map[string]json.RawMessage {
-	encoded, _ := json.Marshal(series) // a string can always be encoded
-	return collections.Merge(extra, map[string]json.RawMessage{seriesKey: encoded})
-}
 
 // series returns the current series, or "" if the sidecar names none.
 func (ws *State) series() string {
 	if ws.Sidecar == nil {
 		return ""
 	}
-	return seriesIn(ws.Sidecar.Extra)
+	return ws.Sidecar.Extensions.Series.Get()
 }
 
 // InSeries returns seg as a segment of the current series. If there is none, it names the series that its run begins if it creates the stack.
 func (ws *State) InSeries(seg state.Segment) state.Segment {
-	seg.Extra = withSeries(seg.Extra, cmp.Or(ws.series(), seriesOf(seg.RunID)))
+	seg.Extensions.Series.Set(cmp.Or(ws.series(), seriesOf(seg.RunID)))
 	return seg
 }
 
@@ -54,7 +36,7 @@ func (ws *State) InSeries(seg state.Segment) state.Segment {
 // releases name no series, and are never obsolete.
 func (ws *State) Obsolete(seg state.Segment) bool {
 	current := ws.series()
-	own := seriesIn(seg.Extra)
+	own := seg.Extensions.Series.Get()
 	return current != "" && own != "" && own != current
 }
 
@@ -62,7 +44,7 @@ func (ws *State) Obsolete(seg state.Segment) bool {
 // then obsolete.
 func (ws *State) beginFirstSeries(runID string) {
 	if ws.Persisted == nil && ws.series() == "" && (ws.Changed || ws.CleanupChanged) {
-		ws.Sidecar.Extra = withSeries(ws.Sidecar.Extra, seriesOf(runID))
+		ws.Sidecar.Extensions.Series.Set(seriesOf(runID))
 	}
 }
 
@@ -73,7 +55,7 @@ func (ws *State) BeginSeries(ctx context.Context, files stackstate.Writer) error
 		return nil
 	}
 	sidecar := *ws.Sidecar
-	sidecar.Extra = withSeries(sidecar.Extra, seriesOf(files.Run.RunID))
+	sidecar.Extensions.Series.Set(seriesOf(files.Run.RunID))
 	etag, err := files.SaveSidecar(ctx, &sidecar, ws.SidecarETag)
 	if err != nil {
 		return err

@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -16,9 +15,6 @@ import (
 
 // A reuse puts an earlier resource in the place of the current one. A rollback reverts it like a replacement, but deletes nothing. A reuse
 // is not an operation, and the rollback journal has no entry for it, so the sidecar lists it until a deploy succeeds.
-
-// reusesKey is the sidecar's map of the reuses of each run. Its keys come from seriesOf, so that gc does not keep the runs.
-const reusesKey = "reuses"
 
 // listing says why a resource is on the cleanup list.
 type listing string
@@ -74,15 +70,18 @@ func (ws *State) revertReuse(f OrphanDecision, now time.Time) bool {
 	return true
 }
 
-func (ws *State) reuses() (byRun map[string][]OrphanDecision) {
-	if json.Unmarshal(ws.Sidecar.Extra[reusesKey], &byRun) != nil {
-		return nil // After a rollback without the list, a deploy of the earlier template switches back.
-	}
-	return byRun
+// reuses returns the reuses of each run. The keys come from seriesOf, so that gc does not keep the runs. A damaged map counts as empty:
+// after a rollback without it, a deploy of the earlier template switches back.
+func (ws *State) reuses() map[string][]OrphanDecision {
+	return state.Field[map[string][]OrphanDecision](ws.Sidecar.Extensions.Reuses).Get()
 }
 
 func (ws *State) setReuses(byRun map[string][]OrphanDecision) {
-	ws.setCleanupField(reusesKey, byRun, len(byRun) == 0)
+	ws.Sidecar.Extensions.Reuses = ""
+	if len(byRun) > 0 {
+		ws.Sidecar.Extensions.Reuses = state.Opaque(state.FieldOf(byRun))
+	}
+	ws.CleanupChanged = true
 }
 
 // RecordReuses lists the reuses among the decisions of a run in the sidecar. It is idempotent.
@@ -102,7 +101,7 @@ func (ws *State) RecordReuses(runID string, decisions []OrphanDecision) {
 
 // DropReuses removes all reuses from the sidecar, once no rollback can revert them.
 func (ws *State) DropReuses() {
-	if ws.Sidecar.Extra[reusesKey] != nil {
+	if ws.Sidecar.Extensions.Reuses != "" {
 		ws.setReuses(nil)
 	}
 }

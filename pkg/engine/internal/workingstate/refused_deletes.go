@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"encoding/json"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
@@ -13,37 +12,19 @@ import (
 // The sidecar remembers the deletes that have failed because their resource was in use, so that later deploys don't wait for it again. An
 // earlier release keeps the field and may let it go out of date. That costs no more than the retries of one delete.
 
-// refusedDeletesKey is the sidecar's field for the list of refusedDelete.
-const refusedDeletesKey = "refusedDeletes"
-
-// refusedDelete names a resource that was in use when a run tried to delete it.
-type refusedDelete struct {
-	LogicalID  string `json:"logicalId"`
-	Type       string `json:"type"`
-	PhysicalID string `json:"physicalId"`
-	// Old is true if the resource is in the cleanup list, and false if it is among the resources of the state.
-	Old bool `json:"old,omitempty"`
-	// Exhausted is true if the delete has used up its retries.
-	Exhausted bool `json:"exhausted,omitempty"`
-}
-
-func (d refusedDelete) names(logicalID string, r *state.Resource) bool {
-	return r != nil && d.LogicalID == logicalID && d.Type == r.ResourceType && d.PhysicalID == r.PhysicalID
-}
-
 // DeleteIsExhausted reports whether a run has used up its retries to delete a resource that was in use.
 func (ws *State) DeleteIsExhausted(logicalID string, r *state.Resource) bool {
-	return slices.ContainsFunc(ws.refusedDeletes(), func(d refusedDelete) bool { return d.Exhausted && d.names(logicalID, r) })
+	return slices.ContainsFunc(ws.refusedDeletes(), func(d state.RefusedDelete) bool { return d.Exhausted && d.Names(logicalID, r) })
 }
 
 // CleanupWasRefused reports whether a run has tried to delete a resource of the cleanup list, and has found it in use.
 func (ws *State) CleanupWasRefused(logicalID string, r *state.Resource) bool {
-	return slices.ContainsFunc(ws.refusedDeletes(), func(d refusedDelete) bool { return d.Old && d.names(logicalID, r) })
+	return slices.ContainsFunc(ws.refusedDeletes(), func(d state.RefusedDelete) bool { return d.Old && d.Names(logicalID, r) })
 }
 
 // ForgetRefusedDeletes forgets the failed deletes of the resources that have returned to the template.
 func (ws *State) ForgetRefusedDeletes(inTemplate func(logicalID string) bool) {
-	ws.dropRefusedDeletes(func(d refusedDelete) bool { return !d.Old && inTemplate(d.LogicalID) })
+	ws.dropRefusedDeletes(func(d state.RefusedDelete) bool { return !d.Old && inTemplate(d.LogicalID) })
 }
 
 // noteRefusedDelete records a failed attempt to delete r, if it was in use. It is idempotent.
@@ -52,7 +33,7 @@ func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
 		return
 	}
 
-	refused := refusedDelete{
+	refused := state.RefusedDelete{
 		LogicalID: op.LogicalID, Type: r.ResourceType, PhysicalID: r.PhysicalID, Old: plan.RoleOf(op.OpID).Old,
 		Exhausted: !retry.Due(op) || ws.DeleteIsExhausted(op.LogicalID, r),
 	}
@@ -61,35 +42,35 @@ func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
 		return
 	}
 
-	list = slices.DeleteFunc(list, func(d refusedDelete) bool { return d.names(op.LogicalID, r) })
+	list = slices.DeleteFunc(list, func(d state.RefusedDelete) bool { return d.Names(op.LogicalID, r) })
 	ws.setRefusedDeletes(append(list, refused))
 }
 
 // pruneRefusedDeletes forgets the resources that have left the stack, or have moved between the state and the cleanup list.
 func (ws *State) pruneRefusedDeletes() {
-	ws.dropRefusedDeletes(func(d refusedDelete) bool {
+	ws.dropRefusedDeletes(func(d state.RefusedDelete) bool {
 		if !d.Old {
-			return !d.names(d.LogicalID, ws.Record.Resources[d.LogicalID])
+			return !d.Names(d.LogicalID, ws.Record.Resources[d.LogicalID])
 		}
-		return !slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return d.names(old.LogicalID, old.Resource) })
+		return !slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return d.Names(old.LogicalID, old.Resource) })
 	})
 }
 
-func (ws *State) dropRefusedDeletes(drop func(refusedDelete) bool) {
+func (ws *State) dropRefusedDeletes(drop func(state.RefusedDelete) bool) {
 	if list := ws.refusedDeletes(); slices.ContainsFunc(list, drop) {
 		ws.setRefusedDeletes(slices.DeleteFunc(list, drop))
 	}
 }
 
 // refusedDeletes returns the sidecar's list. A damaged one counts as empty, so that deletes get all their retries.
-func (ws *State) refusedDeletes() []refusedDelete {
-	var list []refusedDelete
-	if ws.Sidecar == nil || json.Unmarshal(ws.Sidecar.Extra[refusedDeletesKey], &list) != nil {
+func (ws *State) refusedDeletes() []state.RefusedDelete {
+	if ws.Sidecar == nil {
 		return nil
 	}
-	return list
+	return ws.Sidecar.Extensions.RefusedDeletes.Get()
 }
 
-func (ws *State) setRefusedDeletes(list []refusedDelete) {
-	ws.setCleanupField(refusedDeletesKey, list, len(list) == 0)
+func (ws *State) setRefusedDeletes(list []state.RefusedDelete) {
+	ws.Sidecar.Extensions.RefusedDeletes.SetOrClear(list, len(list) > 0)
+	ws.CleanupChanged = true
 }

@@ -1,9 +1,7 @@
 package workingstate
 
 import (
-	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
@@ -11,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -19,46 +18,28 @@ import (
 // A resource is stale from the moment when a resource that it refers to is recreated, until it has been written again. Every result passes
 // through noteStale, in a deploy, a rollback and a recovery. The sidecar keeps what a run leaves stale, and the next deploy plans it.
 
-// Stale describes a stale resource.
-type Stale struct {
-	// Names are the physical.Names of the recreated resources.
-	Names []string `json:"names"`
-	// RunID is the run that has found it stale. It is empty until the state is saved.
-	RunID string `json:"runId,omitempty"`
-}
-
-// staleKey is the sidecar's field for State.Stale.
-const staleKey = "stale"
-
 func (ws *State) loadStale() error {
-	ws.Stale = map[string]Stale{}
-	if raw := ws.Sidecar.Extra[staleKey]; raw != nil {
-		if err := json.Unmarshal(raw, &ws.Stale); err != nil {
-			return fmt.Errorf("reading the stale resources of stack %s: %w", ws.Sidecar.StackName, err)
-		}
+	stale, err := ws.Sidecar.Extensions.Stale.Read()
+	if err != nil {
+		return fmt.Errorf("reading the stale resources of stack %s: %w", ws.Sidecar.StackName, err)
 	}
+	ws.Stale = collections.Merge(stale)
 	return nil
 }
 
 // storeStale puts Stale into the sidecar. A custom resource is never written again, so it is kept only for the result of its run.
-func (ws *State) storeStale(runID string) error {
+func (ws *State) storeStale(runID string) {
 	for id, stale := range ws.Stale {
 		earlier := stale.RunID != "" && stale.RunID != runID
 		switch r := ws.Record.Resources[id]; {
 		case r == nil, earlier && (provider.IsCustom(r.ResourceType) || len(resend.Referring(r, stale.Names)) == 0):
 			delete(ws.Stale, id)
 		case stale.RunID == "":
-			ws.Stale[id] = Stale{Names: stale.Names, RunID: runID}
+			ws.Stale[id] = state.Stale{Names: stale.Names, RunID: runID}
 		}
 	}
-	ws.Sidecar.Extra = maps.Clone(ws.Sidecar.Extra)
-	delete(ws.Sidecar.Extra, staleKey)
-	if len(ws.Stale) == 0 {
-		return nil
-	}
-	raw, err := json.Marshal(ws.Stale)
-	ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{staleKey: raw})
-	return err
+
+	ws.Sidecar.Extensions.Stale.SetOrClear(ws.Stale, len(ws.Stale) > 0)
 }
 
 // StaleNames returns the names that each stale resource refers to. passed are the names that the parent of a nested stack has recreated.
@@ -94,9 +75,9 @@ func (ws *State) markStale(id string, names []string) {
 	was := ws.Stale[id].Names
 	if all := collections.SortUnique(slices.Concat(was, names)); len(all) > len(was) {
 		if ws.Stale == nil {
-			ws.Stale = map[string]Stale{}
+			ws.Stale = map[string]state.Stale{}
 		}
-		ws.Stale[id] = Stale{Names: all}
+		ws.Stale[id] = state.Stale{Names: all}
 		ws.CleanupChanged = true
 	}
 }
@@ -147,7 +128,7 @@ func (ws *State) noteRevertedCreate(op runlog.Op, undone plan.Operation) error {
 			continue
 		}
 		ws.CleanupChanged = true
-		ws.Stale[id] = Stale{Names: rest, RunID: stale.RunID}
+		ws.Stale[id] = state.Stale{Names: rest, RunID: stale.RunID}
 		if len(rest) == 0 {
 			delete(ws.Stale, id)
 		}

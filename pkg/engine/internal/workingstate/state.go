@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -53,7 +52,7 @@ type State struct {
 	// Cleanup lists the resources that await deletion: the old resources of replacements, and remnants.
 	Cleanup []state.OldHalf
 	// Stale has the resources that refer to a recreated one and have not been written since, by logical ID. It is saved like Cleanup.
-	Stale map[string]Stale
+	Stale map[string]state.Stale
 	// Generation is what the sidecar has about the persisted state, or nil if it has nothing. Masked has the digests of the values that
 	// Record has as "***", and changes together with Record.
 	Generation *state.Generation
@@ -200,13 +199,11 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 	if err := ws.storeGroup(); err != nil {
 		return done, err
 	}
-	if err := ws.storeStale(runID); err != nil {
-		return done, err
-	}
+	ws.storeStale(runID)
 	ws.beginFirstSeries(runID)
 	gen.RunID = runID
 	gen.Masked = ws.Masked
-	gen.Extra = ws.withCrossStack(gen.Extra)
+	gen.Extensions.CrossStack = encodeCrossStack(ws.CrossStack)
 	switch {
 	case ws.Changed:
 		was, err := ws.persistedDigest()
@@ -283,7 +280,7 @@ func (ws *State) generationChanged(gen state.Generation) bool {
 		return true
 	}
 	return gen.Account != "" && gen.Account != was.Account || !maps.Equal(was.Parameters, gen.Parameters) || !maps.Equal(was.NoEcho, gen.NoEcho) || !maps.Equal(was.Masked, gen.Masked) ||
-		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection) || !bytes.Equal(encodeCrossStack(ws.storedCrossStack()), gen.Extra[crossStackKey])
+		!reflect.DeepEqual(was.TerminationProtection, gen.TerminationProtection) || encodeCrossStack(ws.storedCrossStack()) != gen.Extensions.CrossStack
 }
 
 // setGeneration makes gen the sidecar's description of the persisted state, for a save in which the state does not change. account is

@@ -12,7 +12,7 @@ import (
 // The digests of masked values are left out, because the other tool may have written other secrets. The next deploy therefore writes each
 // secret again, and asks for a NoEcho parameter that it needs for that.
 func LastGiven(gen state.Generation) state.Generation {
-	return state.Generation{Account: gen.Account, Parameters: gen.Parameters, NoEcho: gen.NoEcho, Extra: gen.Extra}
+	return state.Generation{Account: gen.Account, Parameters: gen.Parameters, NoEcho: gen.NoEcho, Extensions: gen.Extensions, Extra: gen.Extra}
 }
 
 // Inherit sets the generation of a state that the sidecar does not describe, such as one that cdkd wrote or that was copied back by hand.
