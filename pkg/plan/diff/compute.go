@@ -111,11 +111,13 @@ func Readable(r *state.Resource) intrinsic.Resource {
 	}
 }
 
-// visit chooses the action for one resource. It then updates the Ref and Fn::GetAtt values that dependent resources will see.
+// visit resolves the properties of one resource, and takes its change through the passes of verdict.go. Those also update the Ref and
+// Fn::GetAtt values that dependent resources will see.
 func (d *differ) visit(r *template.Resource) {
 	id := r.LogicalID
-	deps := d.in.recordedDependencies(id)
-	d.result.Dependencies[id] = deps
+	was := d.in.recorded(id)
+	d.result.Dependencies[id] = d.in.recordedDependencies(id)
+
 	desired, marks, err := d.resolver.ResolvePropertiesMarked(r.Properties, "Properties")
 	if err != nil {
 		d.diags = append(d.diags, diag.From(intrinsic.InResource(err, id))...)
@@ -126,72 +128,45 @@ func (d *differ) visit(r *template.Resource) {
 		desired = map[string]any{}
 	}
 	desired = d.maskSecrets(id, WithStackTags(d.in.lookup(r.Type), desired, d.in.StackTags), marks)
-	desired = d.withDrafts(r, physical.AsRecorded(d.in.recorded(id), desired))
+	desired = d.withDrafts(r, physical.AsRecorded(was, desired))
 	d.result.Desired[id] = desired
+
 	change := Change{
 		LogicalID: id, Type: r.Type,
 		DeletionPolicy:      d.policy(id, "DeletionPolicy", r.DeletionPolicy),
 		UpdateReplacePolicy: d.policy(id, "UpdateReplacePolicy", r.UpdateReplacePolicy),
 	}
-	was := d.in.recorded(id)
-	switch {
-	case was == nil:
-		change.Action = ActionCreate
-		change.Changes = d.additions(r, desired)
-		d.showSSMValuesOfNew(&change)
-		d.pending(id, created)
-	case was.ResourceType != r.Type && resourcetype.IsCustom(was.ResourceType) && resourcetype.IsCustom(r.Type):
-		d.compare(&change, r, was, desired)
-		change.Action = ActionUpdate
-		change.Speculative = false
-		d.showSSMValues(&change, r, was, desired)
-		change.Changes = slices.Insert(change.Changes, 0, PropertyChange{Path: "Type", Old: was.ResourceType, New: r.Type})
-		d.propagate(&change, r)
-	case was.ResourceType != r.Type:
-		change.Action = ActionReplace
-		change.OldType = was.ResourceType
-		change.Changes = []PropertyChange{{Path: "Type", Old: was.ResourceType, New: r.Type, Replacement: schema.ReplaceAlways}}
-		d.showSSMValuesOfNew(&change)
-		d.pending(id, replaced)
-	default:
-		d.compare(&change, r, was, desired)
-		takeOverWait(&change, was)
-		d.addUncertain(&change, r, was, desired)
-		if d.in.Again[id] && change.Action != ActionReplace {
-			change.Action = ActionUpdate
-			change.Speculative = false
-		}
-		d.recreate(&change, was)
-		d.followRecreated(&change, was)
-		d.showSSMValues(&change, r, was, desired)
-		d.conditional(&change, was)
-		change.ResetByHandler = d.resetByHandler(change)
-		d.propagate(&change, r)
-		d.awaitAttributes(id, was)
-	}
-	d.predictNested(change)
-	if !d.followWhole(&change, was) && change.Action == ActionReplace {
-		d.replacement(&change, was)
-	}
-	change.Unfinished = change.Unfinished && change.Action == ActionUpdate
-	d.predictRef(change, desired)
-	d.noteRecreation(&change, was)
-	if change.Action == ActionUpdate {
-		was, desired := d.result.Judged(id, was, desired)
-		d.tableUpdate(&change, was.Properties, desired)
-		d.diags = append(d.diags, updateWarnings(change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)
-	}
-	if was != nil {
-		change.PolicyChanges = policyChanges(was, change)
-	}
-	if change.Action == ActionNone && !change.RecordOnly {
-		change.RecordOnly = len(change.PolicyChanges) > 0 || !sameSet(was.Dependencies, deps)
-	}
+	(&decision{Change: &change, differ: d, declared: r, was: was, desired: desired}).run(occasionOf(r, was))
+	d.describe(&change, was, desired)
+
 	if change.Action == ActionNone && !change.RecordOnly {
 		d.result.Unchanged++
 		return
 	}
 	d.changes[id] = change
+}
+
+// describe adds what follows from the verdict of a change, and reports its problems.
+func (d *differ) describe(change *Change, was *state.Resource, desired map[string]any) {
+	isPart := len(change.DeletedBefore) > 0 // followWhole has described its replacement.
+	if change.Action == ActionReplace && !isPart {
+		d.replacement(change, was)
+	}
+
+	// noteRecreation reads what replacement and predictRef have set.
+	d.predictRef(*change, desired)
+	d.noteRecreation(change, was)
+
+	if change.Action == ActionUpdate {
+		was, desired := d.result.Judged(change.LogicalID, was, desired)
+		d.tableUpdate(change, was.Properties, desired)
+		d.diags = append(d.diags, updateWarnings(*change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)
+	}
+}
+
+// showCustomType lists the new type of a custom resource before its changed properties.
+func (d *decision) showCustomType() {
+	d.Changes = slices.Insert(d.Changes, 0, PropertyChange{Path: "Type", Old: d.was.ResourceType, New: d.Type})
 }
 
 // policyChanges returns the policies of a resource that differ between the state and the template.
@@ -260,53 +235,12 @@ func (d *differ) additions(r *template.Resource, desired map[string]any) []Prope
 	return out
 }
 
-// compare fills in the differences between the state and the desired properties.
-func (d *differ) compare(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
-	change.Action = ActionNone
-	if identical(was.Properties, desired) || len(was.Properties) == 0 && len(desired) == 0 {
-		return
+// differences compares two sets of a resource's properties, and returns the action that they call for.
+func (d *differ) differences(r *template.Resource, old, desired map[string]any) (Action, []PropertyChange) {
+	if identical(old, desired) || (len(old) == 0 && len(desired) == 0) {
+		return ActionNone, nil
 	}
-	c := d.comparer(r)
-	change.Action, change.Changes = c.decide(was.Properties, desired, func(refs []string) (string, changeKind) { return d.causeOf(r.LogicalID, refs) })
-	change.Speculative = len(change.Changes) > 0
-	for _, pc := range change.Changes {
-		change.Speculative = change.Speculative && pc.Cause != ""
-	}
-}
-
-// addUncertain handles an earlier update that failed partway, and left some properties with unknown values in AWS. It adds a change for
-// each of those properties, even if the state matches the template.
-func (d *differ) addUncertain(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
-	for _, name := range was.UnsettledProperties {
-		if slices.ContainsFunc(change.Changes, func(pc PropertyChange) bool {
-			return pc.Path == name || strings.HasPrefix(pc.Path, name+".")
-		}) {
-			continue
-		}
-		old, had := was.Properties[name]
-		is, has := desired[name]
-		if change.Action == ActionNone {
-			change.Action = ActionUpdate
-		}
-		change.Speculative = false
-		change.Changes = append(change.Changes, d.comparer(r).display(leaf{path: []string{name}, old: old, new: is, hadOld: had, gone: !has}))
-	}
-}
-
-// recreate forces the replacement of a resource if it is a key of the Input.Recreate map. The map's value says how to create the
-// replacement: through Cloud Control or through the service's own API. "" means the same way as the old resource was created.
-func (d *differ) recreate(change *Change, was *state.Resource) {
-	via, wanted := d.in.Recreate[change.LogicalID]
-	if !wanted {
-		return
-	}
-	change.Action = ActionReplace
-	change.Speculative = false
-	reason := PropertyChange{Path: "provisionedBy", Old: was.ProvisionedBy, New: via, Replacement: schema.ReplaceAlways}
-	if via == "" {
-		reason = PropertyChange{Path: "physicalId", Old: was.PhysicalID, Unknown: true, Replacement: schema.ReplaceAlways}
-	}
-	change.Changes = append([]PropertyChange{reason}, change.Changes...)
+	return d.comparer(r).decide(old, desired, func(refs []string) (string, changeKind) { return d.causeOf(r.LogicalID, refs) })
 }
 
 // decide compares the old and the desired properties, and chooses no action, an update or a replacement. For each value that is not known
@@ -391,36 +325,40 @@ func (d *differ) pending(id string, f changeKind) {
 	d.scope.Resources[id] = r
 }
 
-// propagate passes the effect of an update or replacement on to the resources that refer to the changed resource. If its Ref value or an
-// attribute may change, propagate marks that value as unknown. The referring resources are compared later, and then show a changed
-// property.
-func (d *differ) propagate(change *Change, r *template.Resource) {
-	id := change.LogicalID
-	switch change.Action {
+// propagate passes the effect of a create, update or replacement on to the resources that refer to the changed resource. If its Ref
+// value or an attribute may change, propagate marks that value as unknown. The referring resources are compared later, and then show a
+// changed property.
+func (d *decision) propagate() {
+	id := d.LogicalID
+	switch d.Action {
+	case ActionCreate:
+		d.pending(id, created)
 	case ActionReplace:
 		d.pending(id, replaced)
 	case ActionUpdate:
-		d.expected[id] = d.mayChangeAttributes(*change)
-		if anythingMayChange(r.Type) || change.MayReplace || d.in.Again[id] {
+		d.expected[id] = d.mayChangeAttributes(*d.Change)
+		if anythingMayChange(d.Type) || d.MayReplace || d.in.Again[id] {
 			d.pending(id, updated)
 			return
 		}
+
 		d.changeKinds[id] = updated
-		uncertain := changedAttributes(d.referencesTo(id), d.in.lookup(r.Type), *change)
+		uncertain := changedAttributes(d.referencesTo(id), d.in.lookup(d.Type), *d.Change)
 		if len(uncertain) == 0 {
 			return
 		}
+
 		now := d.scope.Resources[id]
 		now.Attributes = maps.Clone(now.Attributes)
 		if now.Attributes == nil {
 			now.Attributes = map[string]any{}
 		}
 		// A property that is unknown, but is expected to keep its value, does not make a change of an attribute certain.
-		differing := slices.DeleteFunc(slices.Clone(change.Changes), func(pc PropertyChange) bool { return !d.mayDiffer(id, pc) })
+		differing := slices.DeleteFunc(slices.Clone(d.Changes), func(pc PropertyChange) bool { return !d.mayDiffer(id, pc) })
 		for _, attribute := range uncertain {
 			ref := id + "." + attribute
 			now.Attributes[attribute] = intrinsic.Unknown{Refs: []string{ref}}
-			d.changedAttributeRefs[ref] = attributeChanges(d.in.lookup(r.Type), attribute, differing)
+			d.changedAttributeRefs[ref] = attributeChanges(d.in.lookup(d.Type), attribute, differing)
 		}
 		d.scope.Resources[id] = now
 	}

@@ -58,19 +58,21 @@ func (d *differ) editOf(c Change) resourcetype.Edit {
 	return edit
 }
 
-// conditional handles an update that may turn out to need a replacement. It decides whether such a replacement is allowed. The user must
+// conditional handles an update that may turn out to need a replacement. It reports whether such a replacement is allowed. The user must
 // consent as for any other replacement, for example with --force-stateful-recreation. Without consent the update is still attempted,
 // because the service may apply it in place.
-func (d *differ) conditional(change *Change, was *state.Resource) {
+func (d *differ) conditional(change *Change, was *state.Resource) bool {
 	i := d.mayForceReplacement(*change)
 	if i < 0 {
-		return
+		return false
 	}
+
 	t := d.in.lookup(change.Type)
 	retained := change.UpdateReplacePolicy == "Retain" && !t.DeleteBeforeCreate
 	inCluster := resourcetype.ClusterOf(was.ResourceType, was.ResolvedProperties()) != ""
 	name := d.collision(t, change.LogicalID, was)
 	old, desired := d.judged(change.LogicalID, was)
+
 	warning := diag.Diagnostic{
 		Severity: diag.Warning, Code: "replacement_name_conflict", LogicalID: change.LogicalID, Path: "Properties." + change.Changes[i].Path,
 		Summary: "the update of " + change.LogicalID + " may need a replacement, and would then fail",
@@ -84,11 +86,11 @@ func (d *differ) conditional(change *Change, was *state.Resource) {
 		warning.Detail = "a replacement can't have the same " + name + " as the old resource"
 		warning.Next = "To allow it, change " + name + ". Unless the old resource is retained, --replace can delete it first."
 	default:
-		change.MayReplace = true
 		change.Changes[i].Replacement = schema.ReplaceMaybe // The schema may not know that.
 		change.Stateful = stateful(t, change.Type)
 		change.DeleteFirst = t.DeleteBeforeCreate || name != "" || (!retained && excludes(change.Type, old, desired))
-		return
+		return true
 	}
 	d.diags = append(d.diags, warning)
+	return false
 }

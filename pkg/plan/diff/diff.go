@@ -21,6 +21,12 @@ const (
 )
 
 // Change describes what a deploy does to one resource.
+//
+// Its verdict says what happens, and how certain that is: Action, RecordOnly, Unfinished, Speculative and MayReplace. Only the passes in
+// verdict.go change the verdict in a plan. Retain, DeleteFirst and DeletedBefore say what becomes of the old resource of a replacement or a
+// delete. The other fields identify the resource, or are notes that explain the verdict and its risks. The planner may set those directly.
+//
+// The groups are not types of their own, because they alternate in the JSON, and the order of its keys must not change.
 type Change struct {
 	LogicalID string           `json:"logicalId"`
 	Type      string           `json:"type"`

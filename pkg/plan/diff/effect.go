@@ -57,17 +57,18 @@ func (d *differ) mayDiffer(id string, pc PropertyChange) bool {
 
 // predictNested makes a nested stack's predicted outputs available to the resources that refer to them. The predictions come from
 // Input.NestedOutputs.
-func (d *differ) predictNested(c Change) {
-	if !resourcetype.IsStack(c.Type) || d.in.NestedOutputs == nil {
+func (d *decision) predictNested() {
+	if !resourcetype.IsStack(d.Type) || d.in.NestedOutputs == nil {
 		return
 	}
-	attributes := d.in.NestedOutputs(c.LogicalID, d.result)
-	if attributes == nil || c.Action == ActionCreate || c.Action == ActionReplace {
+	attributes := d.in.NestedOutputs(d.LogicalID, d.result)
+	if attributes == nil || d.Action == ActionCreate || d.Action == ActionReplace {
 		return
 	}
-	r := d.scope.Resources[c.LogicalID]
+
+	r := d.scope.Resources[d.LogicalID]
 	r.Pending = false
 	r.Attributes = attributes
-	d.scope.Resources[c.LogicalID] = r
-	d.changeKinds[c.LogicalID] = updated
+	d.scope.Resources[d.LogicalID] = r
+	d.changeKinds[d.LogicalID] = updated
 }

@@ -244,19 +244,19 @@ func (c Change) keeps(removed PropertyChange) bool {
 	return provider.KeptWhenRemoved(c.Type, removed.Path, removed.Old)
 }
 
-// resetByHandler returns the value of Change.ResetByHandler.
-func (d *differ) resetByHandler(c Change) bool {
-	removesKept := slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool {
-		return pc.New == nil && !pc.Unknown && resourcetype.Of(c.Type).KeptOnlyBySDK(pc.Path)
+// noteResetByHandler sets Change.ResetByHandler.
+func (d *decision) noteResetByHandler() {
+	removesKept := slices.ContainsFunc(d.Changes, func(pc PropertyChange) bool {
+		return pc.New == nil && !pc.Unknown && resourcetype.Of(d.Type).KeptOnlyBySDK(pc.Path)
 	})
-	if !removesKept || c.Action != ActionUpdate || d.in.ServiceDecides == nil {
-		return false
+	if !removesKept || d.Action != ActionUpdate || d.in.ServiceDecides == nil {
+		return
 	}
 
 	// An SDK provider passes the whole update on if it can't change one of the properties.
-	edit := d.editOf(c)
-	passedOn := slices.ContainsFunc(c.Properties(), func(name string) bool { return edit.Outcome(name) != 0 })
-	return passedOn || d.in.ServiceDecides(c.LogicalID, edit.After)
+	edit := d.editOf(*d.Change)
+	passedOn := slices.ContainsFunc(d.Properties(), func(name string) bool { return edit.Outcome(name) != 0 })
+	d.ResetByHandler = passedOn || d.in.ServiceDecides(d.LogicalID, edit.After)
 }
 
 // recordLosses adds to the changes of an update the losses that only the whole properties show.

@@ -5,31 +5,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
-
-// followWhole replaces a resource that is a part of one which is deleted first, and reports whether it is. Its references may stay the
-// same, but it would be gone, or would block that delete.
-func (d *differ) followWhole(c *Change, was *state.Resource) bool {
-	if was == nil {
-		return false
-	}
-	if c.DeletedBefore = d.deletedWholes(was); len(c.DeletedBefore) == 0 {
-		return false
-	}
-	c.Action = ActionReplace
-	c.DeleteFirst = true
-	c.MayReplace = false
-	c.Speculative = false
-	c.Stateful = Stateful(was) || Retained(was.DeletionPolicy) || c.UpdateReplacePolicy == "Retain"
-	c.Changes = slices.Insert(c.Changes, 0, PropertyChange{
-		Path: "physicalId", Old: was.PhysicalID, Unknown: true, Replacement: schema.ReplaceAlways, Cause: c.DeletedBefore[0],
-	})
-	d.pending(c.LogicalID, replaced)
-	return true
-}
 
 // deletedWholes returns the resources that are deleted first, and that a resource is a part of.
 func (d *differ) deletedWholes(part *state.Resource) (ids []string) {

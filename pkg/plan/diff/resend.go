@@ -28,12 +28,14 @@ type recreation struct {
 	certain bool
 }
 
-// followRecreated plans the update of a resource that refers to a recreated one. A custom resource gets no request for that reason.
-func (d *differ) followRecreated(c *Change, was *state.Resource) {
-	id := c.LogicalID
-	if resourcetype.IsCustom(c.Type) || (c.Action == ActionReplace && !c.Speculative) {
+// followRecreated sets Change.Resend for a resource that refers to a recreated one. A custom resource gets no request for that reason.
+func (d *decision) followRecreated() {
+	id := d.LogicalID
+	was := d.was
+	if resourcetype.IsCustom(d.Type) || (d.Action == ActionReplace && !d.Speculative) {
 		return
 	}
+
 	var found Resend
 	var names []string
 	if len(resend.Referring(was, d.in.Recreated[id])) > 0 {
@@ -52,15 +54,13 @@ func (d *differ) followRecreated(c *Change, was *state.Resource) {
 	if len(found.Causes)+len(names) == 0 {
 		return
 	}
+
 	found.Causes = collections.SortUnique(found.Causes)
-	found.Sent, found.Unsent = resend.Split(d.in.lookup(c.Type), was, was.Properties, names, d.attributesReadOf(id))
-	c.Resend = &found
-	if c.Action == ActionNone {
-		c.Action = ActionUpdate
-		c.Speculative = true
-	}
+	found.Sent, found.Unsent = resend.Split(d.in.lookup(d.Type), was, was.Properties, names, d.attributesReadOf(id))
+	d.Resend = &found
+
 	switch {
-	case resourcetype.IsStack(c.Type):
+	case resourcetype.IsStack(d.Type):
 		d.recreations[id] = recreation{names: names, certain: true}
 	case len(found.Sent) == 0 && !Stateful(was): // A resource that can point elsewhere is not expected to be gone.
 		d.recreations[id] = recreation{names: physical.Names(was)}

@@ -35,41 +35,40 @@ func (r Result) WithSSMValues(id string, was *state.Resource, desired map[string
 }
 
 // showSSMValues makes the changes of an update or a replacement show the values of plain SSM parameters. It does not change the action.
-func (d *differ) showSSMValues(change *Change, r *template.Resource, was *state.Resource, desired map[string]any) {
-	id := change.LogicalID
+func (d *decision) showSSMValues() {
+	id := d.LogicalID
 	current, read := d.in.SSMValues[id]
-	if !read || change.Action == ActionNone || change.Unfinished {
+	if !read || d.Action == ActionNone || d.Unfinished {
 		return
 	}
 	d.result.SSMValues[id] = maps.Clone(current)
-	if change.Action == ActionUpdate {
-		d.keepCreateOnlyValues(r, was)
+	if d.Action == ActionUpdate {
+		d.keepCreateOnlyValues(d.declared, d.was)
 	}
 
-	before, after := d.result.WithSSMValues(id, was, desired)
-	byValue := Change{LogicalID: id, Type: change.Type}
-	d.compare(&byValue, r, before, after)
-	for _, name := range collections.UnionKeys(was.Properties, desired) {
-		if !reflect.DeepEqual(was.Properties[name], before.Properties[name]) || !reflect.DeepEqual(desired[name], after[name]) {
-			change.takeValues(name, byValue.Changes, recordedValues(was), d.result.SSMValues[id])
+	before, after := d.result.WithSSMValues(id, d.was, d.desired)
+	_, byValue := d.differences(d.declared, before.Properties, after)
+	for _, name := range collections.UnionKeys(d.was.Properties, d.desired) {
+		if !reflect.DeepEqual(d.was.Properties[name], before.Properties[name]) || !reflect.DeepEqual(d.desired[name], after[name]) {
+			d.takeValues(name, byValue, recordedValues(d.was), d.result.SSMValues[id])
 		}
 	}
 }
 
 // showSSMValuesOfNew is showSSMValues for a resource that has nothing to compare with. A value that is not known yet stays a reference.
-func (d *differ) showSSMValuesOfNew(change *Change) {
-	values, read := d.in.SSMValues[change.LogicalID]
+func (d *decision) showSSMValuesOfNew() {
+	values, read := d.in.SSMValues[d.LogicalID]
 	if !read {
 		return
 	}
-	d.result.SSMValues[change.LogicalID] = values
+	d.result.SSMValues[d.LogicalID] = values
 
 	known := maps.Clone(values)
 	maps.DeleteFunc(known, func(_ string, value any) bool { return intrinsic.HasUnknown(value) != nil })
-	for i, pc := range change.Changes {
+	for i, pc := range d.Changes {
 		if shown := withValues(pc.New, known); !identical(shown, pc.New) {
-			change.Changes[i].New = shown
-			change.Changes[i].FromSSM = true
+			d.Changes[i].New = shown
+			d.Changes[i].FromSSM = true
 		}
 	}
 }

@@ -52,14 +52,8 @@ func (c *comparison) reshards(change diff.Change) bool {
 	return change.Action == diff.ActionUpdate && c.editOf(change.LogicalID).ReshardsOnline()
 }
 
-// worstCase turns an update that may need a new resource into a speculative replacement, for which the scheduler tries the update first. It
-// leaves a custom resource as it is, because its handler replaces it within the update.
+// worstCase returns a copy of a change in which a possible replacement is a speculative one.
 func worstCase(c diff.Change) diff.Change {
-	if c.MayReplace && !provider.IsCustom(c.Type) {
-		c.Action = diff.ActionReplace
-		c.MayReplace = false
-		c.Speculative = true
-		c.Retain = c.UpdateReplacePolicy == "Retain" && !c.DeleteFirst
-	}
+	c.Revise(diff.WorstCase)
 	return c
 }

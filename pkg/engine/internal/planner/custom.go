@@ -69,7 +69,7 @@ func (c *comparison) markCustomUpdates(context.Context) error {
 	for i, change := range c.result.Changes {
 		updates := change.Action == diff.ActionUpdate && provider.IsCustom(change.Type) && !leavesManagingType(change)
 		if updates && !c.changesHandler(change, workingstate.Entry(c.working.Persisted, change.LogicalID)) {
-			c.result.Changes[i].MayReplace = true
+			c.result.Changes[i].Revise(diff.HandlerDecides)
 		}
 	}
 	return nil

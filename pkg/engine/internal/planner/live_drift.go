@@ -236,6 +236,7 @@ func (c *comparison) planReverts(context.Context) error {
 		if _, desired := c.result.Desired[id]; was == nil || !desired {
 			continue
 		}
+
 		i := slices.IndexFunc(c.result.Changes, func(change diff.Change) bool { return change.LogicalID == id })
 		if i < 0 {
 			i = len(c.result.Changes)
@@ -244,13 +245,10 @@ func (c *comparison) planReverts(context.Context) error {
 				LogicalID: id, Type: was.ResourceType, Action: diff.ActionNone, DeletionPolicy: was.DeletionPolicy, UpdateReplacePolicy: was.UpdateReplacePolicy,
 			})
 		}
-		switch change := &c.result.Changes[i]; {
-		case change.Action == diff.ActionNone, change.Action == diff.ActionUpdate:
-			change.Action = diff.ActionUpdate
-			change.RecordOnly = false
-			change.Speculative = false
-			fallthrough
-		case change.Speculative: // The replacement may turn out to be unnecessary.
+
+		change := &c.result.Changes[i]
+		change.Revise(diff.RevertsDrift)
+		if change.Action == diff.ActionUpdate || change.Speculative { // A speculative replacement may turn out to be unnecessary.
 			change.Reverted = reverts[id].Properties
 			c.plan.file.Reverts = collections.Merge(c.plan.file.Reverts, map[string]crossstack.Revert{id: reverts[id]})
 		}

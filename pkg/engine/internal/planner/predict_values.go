@@ -73,7 +73,9 @@ func (p *Stack) takePredictedValues(c *diff.Change, expected predictedChanges) b
 	}
 
 	p.wanted[c.LogicalID] = collections.Merge(p.wanted[c.LogicalID], known)
-	c.Speculative = c.Speculative && predicted.Speculative
+	if !predicted.Speculative {
+		c.Revise(diff.PredictedToChange)
+	}
 	c.Changes = slices.Concat(
 		slices.DeleteFunc(slices.Clone(c.Changes), func(pc diff.PropertyChange) bool { return known[pc.Property()] != nil }),
 		slices.DeleteFunc(slices.Clone(predicted.Changes), func(pc diff.PropertyChange) bool { return known[pc.Property()] == nil }),

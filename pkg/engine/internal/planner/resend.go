@@ -94,10 +94,7 @@ func (p *Stack) withResends(resends map[string]*diff.Resend, typeOf func(id stri
 			continue
 		}
 		p.View.Changes[i].Resend = rest[c.LogicalID]
-		if c.RecordOnly {
-			p.View.Changes[i].Action = diff.ActionUpdate
-			p.View.Changes[i].RecordOnly = false
-		}
+		p.View.Changes[i].Revise(diff.WrittenAgain)
 		delete(rest, c.LogicalID)
 	}
 	for _, id := range slices.Sorted(maps.Keys(rest)) {
