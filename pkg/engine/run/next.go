@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -16,6 +17,7 @@ import (
 // next merges the results of the last wave into the state, and decides the next step. It is idempotent: each decision is stored once, and
 // a repeated call returns the stored one.
 func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error) {
+	unprefetched := ctx
 	ctx = e.readsOfNext(h, in.Decision).begin(ctx, in.Decision == h.Decision+1)
 	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen && in.Decision == h.Decision+1 {
 		files := e.states().Of(h.State())
@@ -46,5 +48,13 @@ func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (st
 	case h.Status == runlog.StatusNew:
 		return e.open(ctx, h) // open has returned a wait, and now continues
 	}
-	return e.work(h).next(ctx, h, in)
+
+	s, err := e.work(h).next(ctx, h, in)
+	if errors.Is(err, state.ErrLockLost) {
+		// A duplicate invocation may have taken this step, closed the run and released the lock in the meantime.
+		if now, again := e.runs().Header(ctx, h.RunID); again == nil && now.Result != "" {
+			return e.next(unprefetched, now, in)
+		}
+	}
+	return s, err
 }

@@ -348,3 +348,28 @@ func TestTheStartOfAnOperationIsReportedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepWhoseDuplicateHasClosedTheRunReportsItsEnd(t *testing.T) {
+	w, m := stages()[0].world(t)
+	w.finish(m)
+	last := len(m.steps)
+
+	w, m = stages()[0].world(t)
+	m.until(func() bool { return m.atNext() && m.next.Decision == last })
+	var ofTwin, own run.Ended
+	w.faults.meanwhile("lock.json", func() {
+		if err := w.call(w.process("twin").HandlePlanner, m.next, &ofTwin); err != nil {
+			t.Errorf("the duplicate: %v", err)
+		}
+	})
+	if err := w.call(w.process("slow").HandlePlanner, m.next, &own); err != nil {
+		t.Fatal(err)
+	}
+
+	if ofTwin.Result != string(runlog.ResultSucceeded) {
+		t.Fatalf("the duplicate has ended with %+v, want it to close the run", ofTwin)
+	}
+	if own != ofTwin {
+		t.Errorf("the step has ended with %+v, and its duplicate with %+v", own, ofTwin)
+	}
+}
