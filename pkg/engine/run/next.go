@@ -51,8 +51,9 @@ func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (st
 
 	s, err := e.work(h).next(ctx, h, in)
 	if errors.Is(err, state.ErrLockLost) {
-		// A duplicate invocation may have taken this step, closed the run and released the lock in the meantime.
-		if now, again := e.runs().Header(ctx, h.RunID); again == nil && now.Result != "" {
+		// A duplicate invocation may have taken this step, closed the run and released the lock in the meantime. A recovery raises
+		// the epoch, and then the lock is really lost.
+		if now, again := e.runs().Header(ctx, h.RunID); again == nil && now.Result != "" && now.Epoch == h.Epoch {
 			return e.next(unprefetched, now, in)
 		}
 	}
