@@ -115,6 +115,7 @@ func (w *world) asUser(do func(*durable.Engine) error) bool {
 	p.noDelays = true
 	done := make(chan bool, 1)
 	go func() {
+		defer close(done) // After the end of the simulation, a call ends this goroutine although its process has not died.
 		defer pl.removeInvocation(p)
 		defer p.ignorePanicIfDead()
 		err := do(pl.rollouts(pl.engine(p), p))
