@@ -91,9 +91,12 @@ func (in *incident) requestOf(runID string) runRequest {
 	return in.access.requests[runID]
 }
 
-// checkResult compares the success of a deployment or of an outermost stack with its workloads.
+// checkResult compares the success of a deployment or of an outermost stack with its workloads. A partial deploy claims no success, but it
+// can skip a wait and discard the journal like a successful one.
 func (in *incident) checkResult(h runlog.Header) {
-	if h.Result != runlog.ResultSucceeded || isNested(h.Stack.Name) {
+	succeeded := h.Result == runlog.ResultSucceeded
+	partialDeploy := h.Result == runlog.ResultPartial && h.Command == runlog.CommandDeploy && h.Kind == runlog.KindStack
+	if !succeeded && !partialDeploy || isNested(h.Stack.Name) {
 		return
 	}
 
@@ -112,7 +115,7 @@ func (in *incident) checkResult(h runlog.Header) {
 		case noWait && in.isNamedByStack(h, stack, id):
 			t.health.accepted = true
 			in.recordSituation(waitSkipped)
-		default:
+		case succeeded:
 			in.violate(successIsStable, "run %s succeeds, but %s of %s is not stable", h.RunID, t.id, t.owner)
 		}
 	}

@@ -56,7 +56,7 @@ type health struct {
 	text, earlier string
 	// usable is true once any operation has succeeded, even one that has not waited.
 	usable bool
-	// accepted is true once a deploy with --no-wait has succeeded while the workload was unfinished.
+	// accepted is true once a deploy with --no-wait has succeeded, apart from its cleanup, while the workload was unfinished.
 	accepted bool
 	// destroyed is true once a destroy has tried to delete the workload or its replacement. A deploy may complete that.
 	destroyed bool
