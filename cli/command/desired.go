@@ -38,6 +38,9 @@ func (f *desiredFlags) prepare(fs *pflag.FlagSet, args []string) (err error) {
 	if err := checkOnDrift(f.given.OnDrift, fs.Changed("on-drift")); err != nil {
 		return err
 	}
+	if err := checkAllowChange(f.given.AllowChange); err != nil {
+		return err
+	}
 	f.given.Group, f.given.Context, err = resolveGroup(f.given, fs, &f.app, f.selection.All && len(args) == 0)
 	return err
 }

@@ -58,10 +58,10 @@ func TestARequestNeedsTheGuardsOfTheOptionsThatItUses(t *testing.T) {
 
 // Flows are stored, so a step's options keep their names.
 func TestTheOptionsOfAStep(t *testing.T) {
-	all := `allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group
+	all := `allowChange allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group
 		importExistingResources moves noCfnFallback noPreviousParameters noRollback onDrift policies prune recreate recreateVia relaxVpcRoutes
 		removeProtection replace requireApproval skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
-	oneTime := `forceStatefulRecreation group importExistingResources moves noPreviousParameters noRollback onDrift prune recreate recreateVia
+	oneTime := `allowChange forceStatefulRecreation group importExistingResources moves noPreviousParameters noRollback onDrift prune recreate recreateVia
 		removeProtection replace requireApproval skipFinalSnapshot waitForLock`
 	if got := StepNames(); !slices.Equal(got, strings.Fields(all)) {
 		t.Errorf("a step may have %q, want %s", got, all)

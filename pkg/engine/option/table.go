@@ -46,6 +46,14 @@ var Table = []Option{
 		Flags: []Flag{{Name: "force-stateful-recreation", Commands: planning, Usage: "allow replacing stateful resources"}},
 	},
 	{
+		Key: "allowChange", ChangesPlan: true, Step: "allowChange", OneTime: true,
+		Harmless: "it is the caller's own consent, and neither a plan policy nor an approval of the admission policy reads it",
+		Flags: []Flag{{
+			Name: "allow-change", Commands: planning,
+			Usage: "expect the changes that `VALUE` selects: [CHECKS=]RESOURCE[#PROPERTY]; stateful=PATH allows a loss of data; may be repeated",
+		}},
+	},
+	{
 		Key: "recreate", ChangesPlan: true, Step: "recreate", OneTime: true, Guard: "recreateVia",
 		Flags: []Flag{{Name: "recreate", Commands: planning, Usage: "replace the resource with this logical `ID` or path; may be repeated"}},
 	},

@@ -32,6 +32,9 @@ type Options struct {
 	NoPreviousParameters bool `json:"noPreviousParameters,omitempty"`
 	// ForceStatefulRecreation allows the replacement of a stateful resource.
 	ForceStatefulRecreation bool `json:"forceStatefulRecreation,omitempty"`
+	// AllowChange lists the expected changes, each as [CHECKS=]RESOURCE[#PROPERTY]. They don't count for the caller's approval level. Only
+	// a value with the check "stateful" consents to a loss of data.
+	AllowChange []string `json:"allowChange,omitempty"`
 	// AllowHandlerChange lets a custom resource get another ServiceToken or type name. The new handler gets an Update, and nothing is deleted.
 	AllowHandlerChange bool `json:"allowHandlerChange,omitempty"`
 	// Replace allows a replacement that keeps a custom name: the old resource is deleted first.
