@@ -75,5 +75,5 @@ func (c *change) wouldPassAsStateful(list []plan.StackView) bool {
 	if level == nil || level.Changed || c.settings.requireApproval != "" || c.checkSavedPlan != nil {
 		return false
 	}
-	return !plancheck.Reaches(approveStateful, list) && !planrisk.RevertsDrift(list)
+	return !plancheck.Reaches(approveStateful, plancheck.Unallowed(approveStateful, list, c.options.AllowChange)) && !planrisk.RevertsDrift(list)
 }

@@ -203,9 +203,10 @@ func (c *change) execute(ctx context.Context) error {
 		if c.flags.JSON {
 			return views.WriteJSON(c.Streams.Out, views.ResultDocument{
 				Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, ExecutionRole: c.role,
-				Simulated: c.Streams.Simulated,
+				Allowed: c.allowed(p.views), Simulated: c.Streams.Simulated,
 			})
 		}
+		c.Streams.Allowed(c.allowed(p.views))
 		return nil
 	}
 	// Ask for approval if it is needed. A plan without changes needs none, but the run still starts, so that the stack outputs are resolved
@@ -215,7 +216,7 @@ func (c *change) execute(ctx context.Context) error {
 		err = c.approveStateful(ctx, p, atRisk)
 	} else if duplicates := c.duplicatesToApprove(p.views); len(duplicates) > 0 {
 		err = c.approveDuplicates(ctx, p, duplicates)
-	} else if !c.flags.Yes && (plancheck.Reaches(c.flags.cdkCompat.RequireApproval, p.views) || planrisk.RevertsDrift(p.views)) {
+	} else if !c.flags.Yes && (plancheck.Reaches(c.flags.cdkCompat.RequireApproval, c.unallowed(p.views)) || planrisk.RevertsDrift(p.views)) {
 		err = c.approve(ctx, p)
 	} else {
 		asked = false
@@ -251,6 +252,7 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	if c.flags.Detach && (!submitted || ctx.Err() == nil) {
 		c.reports.Detached = runID
+		c.Streams.Allowed(c.allowed(p.views))
 		return c.detached(ctx, runID)
 	}
 	if c.command == runlog.CommandDeploy {
@@ -273,17 +275,19 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	if c.flags.JSON {
 		c.Streams.Plan(c.Streams.Err, p.views, views.Summary)
 	}
+	c.Streams.Allowed(c.allowed(p.views))
+	unallowed := c.unallowed(p.views)
 	switch { // show the changes that need approval
 	case c.flags.cdkCompat.RequireApproval == approveBroadening && !c.Streams.Verbose:
-		c.Streams.Broadening(p.views, c.flags.JSON)
+		c.Streams.Broadening(unallowed, c.flags.JSON)
 	case c.flags.cdkCompat.RequireApproval == approveDestructive:
-		c.Streams.Destructive(c.Streams.Err, views.RisksOf(p.views))
+		c.Streams.Destructive(c.Streams.Err, views.RisksOf(unallowed))
 	case c.flags.cdkCompat.RequireApproval == approveStateful:
-		c.Streams.Stateful(c.Streams.Err, views.RisksOf(p.views))
+		c.Streams.Stateful(c.Streams.Err, views.RisksOf(unallowed))
 	}
 	if !c.Streams.InTerminal {
 		reason := "is not empty"
-		if level := c.flags.cdkCompat.RequireApproval; !plancheck.Reaches(level, p.views) && planrisk.RevertsDrift(p.views) {
+		if level := c.flags.cdkCompat.RequireApproval; !plancheck.Reaches(level, unallowed) && planrisk.RevertsDrift(p.views) {
 			reason = "reverts drift"
 		} else if slices.Contains([]string{approveBroadening, approveDestructive, approveStateful}, level) {
 			reason = "reaches the level " + level
@@ -305,7 +309,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 		c.Streams.Diagnostics(list)
 		doc := views.ResultDocument{
 			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: p.views, Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role,
-			Simulated: c.Streams.Simulated,
+			Allowed: c.allowed(p.views), Simulated: c.Streams.Simulated,
 		}
 		if err := views.WriteJSON(c.Streams.Out, doc); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
+	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -80,6 +81,11 @@ func (f *desiredFlags) deployOf(ctx context.Context, b *backend, args []string, 
 	if err != nil {
 		return nil, err
 	}
+	inherited, err := b.settings.allowedChanges()
+	if err != nil {
+		return nil, err
+	}
+	o.AllowChange = allowchange.Merge(inherited, o.AllowChange)
 	o.Tags = merged(merged(d.tags, b.settings.tags), tags)
 	o.StackNameTag = d.stackNameTag
 	o.MoveAssets = b.global.moveAssets

@@ -121,29 +121,38 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 		inv.Streams.Diagnostics(open)
 		p.warnings = append(p.warnings, open...)
 	}
+	unmatched := c.unmatchedValues(f.given.AllowChange, p.views)
+	inv.Streams.Diagnostics(unmatched)
+	p.warnings = append(p.warnings, unmatched...)
+
 	differences := plancheck.Differences(p.views)
+	allowed := plancheck.Allowed(differences, c.options.AllowChange, levels...)
+	unallowed := func(level string) []plan.StackView {
+		return plancheck.Unallowed(level, differences, c.options.AllowChange)
+	}
 	risks := views.RisksOf(differences)
-	reached := slices.DeleteFunc(levels, func(level string) bool { return !plancheck.Reaches(level, differences) })
+	reached := slices.DeleteFunc(levels, func(level string) bool { return !plancheck.Reaches(level, unallowed(level)) })
 	if f.JSON {
 		doc := views.DiffDocument{
 			Simulated: inv.Streams.Simulated, Incomplete: isIncomplete(p.warnings),
 			Differences: plancheck.Reaches(approveAnyChange, differences), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
-			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
+			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings, Allowed: allowed,
 		}
 		if err := views.WriteJSON(inv.Streams.Out, doc); err != nil {
 			return err
 		}
 	} else {
 		showDiff(inv.Streams, p.views, f)
+		inv.Streams.Allowed(allowed)
 	}
 	if len(reached) == 0 && !refusedForDrift(f.given.OnDrift, p.warnings) {
 		return nil
 	}
 	if slices.Contains(reached, approveDestructive) {
-		inv.Streams.Destructive(inv.Streams.Err, risks)
+		inv.Streams.Destructive(inv.Streams.Err, views.RisksOf(unallowed(approveDestructive)))
 	}
 	if slices.Contains(reached, approveStateful) {
-		inv.Streams.Stateful(inv.Streams.Err, risks)
+		inv.Streams.Stateful(inv.Streams.Err, views.RisksOf(unallowed(approveStateful)))
 	}
 	return exitError{ExitFailed}
 }

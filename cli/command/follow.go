@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -73,6 +74,7 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	pr := newProgress(c.backend, going+" "+subject(stacks), expectation(plans), plans...)
 	pr.warned.addPlanned(c.planWarnings)
 	pr.shown = c.shown
+	pr.allowed = c.allowed(plans)
 	pr.waitsShown = c.waitsShown
 	follower := pr.follower
 	if plane.Capabilities().Remembers {
@@ -125,6 +127,8 @@ type progress struct {
 	shown planview.Shown
 	// waitsShown are the reasons of the waits that were printed before the plan.
 	waitsShown []string
+	// allowed are the changes that --allow-change has allowed. The result lists them.
+	allowed []plancheck.AllowedChange
 }
 
 func newProgress(b *backend, title string, expect views.Expectation, plans ...plan.StackView) *progress {
@@ -185,7 +189,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	if json {
 		doc := views.ResultDocument{
 			Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled(), WaitedMs: waited.Milliseconds(),
-			Simulated: pr.Streams.Simulated,
+			Allowed: pr.allowed, Simulated: pr.Streams.Simulated,
 		}
 		doc.SynthesisMs = watch.synthesis().Milliseconds()
 		doc.Diagnostics = unreleased
@@ -206,6 +210,9 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 		took := waited
 		if len(outcomes) == 1 && !pr.Streams.Quiet { // A stack's own line leaves the time of the synthesis to showSynthesis.
 			took = max(waited-watch.synthesis(), 0)
+		}
+		if root.Result != runlog.ResultFailed {
+			pr.Streams.Allowed(pr.allowed)
 		}
 		pr.Streams.ResultAfter(took, root, outcomes)
 		showSynthesis(pr.Streams, watch, waited, root.Command)

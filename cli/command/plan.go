@@ -123,6 +123,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 		err = views.WriteJSON(inv.Streams.Out, file)
 	} else {
 		inv.Streams.Plan(inv.Streams.Out, file.Plan, views.Detail)
+		inv.Streams.Allowed(c.allowed(file.Plan))
 	}
 	if f.Out != "" {
 		inv.requests.SavePlan(file)
@@ -130,7 +131,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 	} else if !inv.json {
 		inv.Streams.Notice("This plan is not saved. To save it for a later deploy, pass --out FILE.")
 	}
-	if err == nil && f.Fail && plancheck.Count(file.Plan).Any() {
+	if err == nil && f.Fail && plancheck.Count(c.unallowed(file.Plan)).Any() {
 		return exitError{ExitFailed}
 	}
 	return err

@@ -31,6 +31,8 @@ type appliedSettings struct {
 	// tags holds the stack tags from cdk.json. Some commands compare the app with the deployed stacks but have no --tags flag. Those
 	// commands take the tags from here.
 	tags map[string]string
+	// allowChange is the setting of that name. It is no default of the flag, because some values of the flag add to it.
+	allowChange synth.Setting
 }
 
 func (a appliedSettings) profileAndRegion() string {
@@ -60,6 +62,8 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 		}
 		return err
 	}
+	inv.settings.allowChange = settings.Flags["allowChange"]
+	delete(settings.Flags, "allowChange")
 	inherited, err := inherit(inv, cmd, &settings)
 	if err != nil {
 		return err
@@ -91,6 +95,9 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 func deploySettings(inv *invocation) (o request.Options, err error) {
 	o.Tags = inv.settings.tags
 	if o.StackNameTag, err = stackNameTag(); err != nil {
+		return o, err
+	}
+	if o.AllowChange, err = inv.settings.allowedChanges(); err != nil {
 		return o, err
 	}
 	err = chooseRoutes(&o)

@@ -75,6 +75,7 @@ func printAudit(w io.Writer, command runlog.Command, a *runlog.Audit) {
 	fact("account", distinct(accounts))
 	fact("role", distinct(roles))
 	fact("options", strings.Join(a.Options, ", "))
+	fact("allowed", strings.Join(a.AllowChange, ", "))
 	fact("commit", a.Commit)
 	if command == audit.PolicyPut {
 		fact("policy digest", a.Assembly)

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -63,6 +64,8 @@ type ResultDocument struct {
 	SynthesisMs int64 `json:"synthesisMs,omitempty"`
 	// Plan is set for a dry run, and when the command stopped because it needed approval.
 	Plan []plan.StackView `json:"plan,omitempty"`
+	// Allowed lists the changes that --allow-change has allowed for the approval level, and the losses that it has allowed.
+	Allowed []plancheck.AllowedChange `json:"allowed,omitempty"`
 	// Error and Diagnostics are set if the deployment as a whole failed, and not the deploy of one particular stack.
 	// Diagnostics also names the stacks that are still locked.
 	Error       *ErrorDocument   `json:"error,omitempty"`
@@ -94,6 +97,9 @@ type DiffDocument struct {
 	Stateful    bool             `json:"stateful"`
 	Stacks      []plan.StackView `json:"stacks"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
+	// Allowed lists the changes that --allow-change allows for the levels of --fail-on, and the losses that it allows. The other fields
+	// still count them.
+	Allowed []plancheck.AllowedChange `json:"allowed,omitempty"`
 	// Simulated is true in the sandbox.
 	Simulated bool `json:"simulated,omitempty"`
 }

@@ -72,6 +72,7 @@ var options = []Option{
 
 	// The options of several commands.
 	{names: "all", commands: "deploy destroy publish-assets", becomes: same, Variable: NeverFollowed},
+	{names: "allow-change", commands: "deploy diff", TakesValue: true, becomes: same, Variable: NeverFollowed},
 	{names: "change-set-name", commands: "deploy diff import", TakesValue: true, becomes: noEffect},
 	{names: "exclusively e", commands: "deploy destroy diff publish-assets", becomes: same, Variable: Guard},
 	{names: "execute", commands: "bootstrap deploy import", becomes: ifOff(dryRun), Variable: Guard},

@@ -24,16 +24,36 @@ import (
 
 // DeclaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
 func (sel *Selector) DeclaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
+	for _, d := range sel.DeclaredWithTypes(asm, stacks) {
+		list = append(list, d.Resource)
+	}
+	return list
+}
+
+// Declared is a resource of a template, and its type.
+type Declared struct {
+	addrs.Resource
+
+	Type string
+}
+
+// DeclaredWithTypes is like DeclaredResources, and also returns the types.
+func (sel *Selector) DeclaredWithTypes(asm *assembly.Assembly, stacks []*assembly.Stack) (list []Declared) {
 	for _, s := range stacks {
 		var walk func(ref addrs.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string)
 		walk = func(ref addrs.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string) {
 			var t struct {
-				Resources map[string]struct{ Metadata map[string]any }
+				Resources map[string]struct {
+					Type     any
+					Metadata map[string]any
+				}
 			}
 			_ = json.Unmarshal(body, &t) // a malformed template is reported later, when the command runs
 			for _, id := range slices.Sorted(maps.Keys(t.Resources)) {
 				path, _ := t.Resources[id].Metadata["aws:cdk:path"].(string)
-				list = append(list, addrs.Resource{Stack: ref, StackPath: s.DisplayName, LogicalID: id, Path: cmp.Or(path, tree.Of(id).ConstructPath)})
+				r := addrs.Resource{Stack: ref, StackPath: s.DisplayName, LogicalID: id, Path: cmp.Or(path, tree.Of(id).ConstructPath)}
+				typ, _ := t.Resources[id].Type.(string)
+				list = append(list, Declared{Resource: r, Type: typ})
 				file := nested[id]
 				if file == "" || slices.Contains(outer, file) || len(list) > limits.Resources*len(stacks) {
 					continue

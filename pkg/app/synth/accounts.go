@@ -36,6 +36,9 @@ type section struct {
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`
+	// AllowChange has values of --allow-change for every deploy of the app. Unlike "allowChange" at the top of cdk.json, which the CDK CLI
+	// reads too, it may have values with the check "stateful".
+	AllowChange []string `json:"allowChange,omitempty"`
 	// AlwaysUseNpx turns off the shortcuts that start the app and its programs sooner. Every call of npx then goes through the real npx,
 	// esbuild starts through its launcher, and `slipway watch` starts no process before a file is saved.
 	AlwaysUseNpx bool `json:"alwaysUseNpx,omitempty"`
@@ -46,7 +49,7 @@ type section struct {
 func invalidSection(detail string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "invalid_setting", Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
-		Next: `It may have "mode", "stateBucket", "group", "stackNameTag", "alwaysUseNpx", the lists "cloudControl" and "cloudFormation", ` +
+		Next: `It may have "mode", "stateBucket", "group", "stackNameTag", "alwaysUseNpx", the lists "allowChange", "cloudControl" and "cloudFormation", ` +
 			`and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
 	}}
 }
@@ -77,6 +80,12 @@ func CloudControl(projectContext map[string]any) ([]string, error) {
 func CloudFormation(projectContext map[string]any) ([]string, error) {
 	s, err := readSection(projectContext)
 	return s.CloudFormation, err
+}
+
+// AllowChange returns the values of --allow-change under the context key "slipway". The error is a diag.Diagnostics.
+func AllowChange(projectContext map[string]any) ([]string, error) {
+	s, err := readSection(projectContext)
+	return s.AllowChange, err
 }
 
 // Accounts returns the credentials that are configured for each account under the context key "slipway". It rejects unknown keys, because

@@ -30,7 +30,7 @@ type Settings struct {
 }
 
 var (
-	flagSettings = []string{"profile", "region", "tags", "outputsFile", "requireApproval", "progress"}
+	flagSettings = []string{"profile", "region", "tags", "outputsFile", "requireApproval", "allowChange", "progress"}
 	// scalarSettings are strings, booleans or numbers, and networkSettings are strings. With a value of another type, they are ignored.
 	scalarSettings = []string{
 		"rollback", "lookups", "assetMetadata", "debug", "debugApp", "ignoreNoStacks",
@@ -72,7 +72,7 @@ func (s *Settings) read(path, name string, readElsewhere []string) error {
 			if err != nil {
 				return badFile(path, fmt.Sprintf("%q %v", key, err))
 			}
-			if len(values) > 0 {
+			if len(values) > 0 || key == "allowChange" { // An empty list in cdk.json turns off the values of ~/.cdk.json.
 				s.Flags[key] = Setting{Values: values, File: name}
 			}
 		case slices.Contains(scalarSettings, key) && isScalar, slices.Contains(networkSettings, key) && file[key][0] == '"':
@@ -100,6 +100,14 @@ func settingValues(key string, raw json.RawMessage) ([]string, error) {
 	if key == "tags" {
 		return tagValues(raw)
 	}
+	if key == "allowChange" {
+		var values []string
+		if json.Unmarshal(raw, &values) != nil {
+			return nil, errors.New("must be a list of strings")
+		}
+		return values, nil
+	}
+
 	var text string
 	if json.Unmarshal(raw, &text) != nil {
 		return nil, errors.New("must be a string")

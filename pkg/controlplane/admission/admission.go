@@ -121,6 +121,7 @@ type uploadAdmission struct {
 // to have. It is not verified.
 func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
 	a.audit = &runlog.Audit{Principal: a.uploadKey.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
+	a.audit.AllowChange = audit.AllowChange(sub.Options)
 	a.audit.SourceURL = audit.SourceURL(sub.SourceURL)
 	a.audit.PrincipalARN = a.policy.arnOf(a.uploadKey.who.Principal)
 }

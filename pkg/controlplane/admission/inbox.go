@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -164,6 +165,7 @@ func (a *archive) settings(asm *assembly.Assembly) (appsettings.File, diag.Diagn
 }
 
 // options returns the options of the upload. Each key of the archive's slipway.json overrides the app's setting, also with an empty value.
+// allowChange follows the rules of the flag.
 func (a *archive) options(app appsettings.File) (Options, error) {
 	o, err := a.overriding(Options{Commit: app.Commit, Options: request.Options{StackNameTag: app.StackNameTag, MoreSmallStacks: true}})
 	// The decoder would merge a map, so the collections get their defaults afterwards.
@@ -176,7 +178,16 @@ func (a *archive) options(app appsettings.File) (Options, error) {
 	if o.Options.CloudFormation == nil {
 		o.Options.CloudFormation = app.CloudFormation
 	}
-	return o, err
+	if err != nil {
+		return o, err
+	}
+
+	o.Options.AllowChange = allowchange.Merge(app.AllowChange, o.Options.AllowChange)
+	if _, err := allowchange.Parse(o.Options.AllowChange); err != nil {
+		return o, rejection("invalid_submission", "the option allowChange of the upload can't be read", clip(err.Error()),
+			"Write each value as [CHECKS=]RESOURCE[#PROPERTY], such as stateful=Data/Orders.")
+	}
+	return o, nil
 }
 
 // overriding returns o with the keys of the archive's slipway.json file, if the file exists.

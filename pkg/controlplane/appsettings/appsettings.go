@@ -27,6 +27,7 @@ type File struct {
 	StackNameTag   string                `json:"stackNameTag,omitempty"`
 	CloudControl   provider.TypePatterns `json:"cloudControl,omitempty"`
 	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
+	AllowChange    []string              `json:"allowChange,omitempty"`
 	Commit         string                `json:"commit,omitempty"`
 	// SourceURL is the address of the pull request or job that has synthesized the app.
 	SourceURL string `json:"sourceUrl,omitempty"`
@@ -38,7 +39,7 @@ type File struct {
 func Write(asm *assembly.Assembly, o request.Options, commit, sourceURL string) error {
 	body, err := document.Encode(File{
 		Tags: o.Tags, StackNameTag: o.StackNameTag, CloudControl: o.CloudControl, CloudFormation: o.CloudFormation, Commit: commit, Templates: digest(asm),
-		SourceURL: sourceURL,
+		AllowChange: o.AllowChange, SourceURL: sourceURL,
 	})
 	if err == nil {
 		err = atomicfile.Replace(filepath.Join(asm.Dir, FileName), append(body, '\n'))

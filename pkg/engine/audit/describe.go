@@ -15,7 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -65,6 +67,30 @@ func OptionNames(o request.Options) []string {
 	body, _ := json.Marshal(o) // encoding the options can't fail
 	_ = json.Unmarshal(body, &set)
 	return slices.Sorted(slices.Values(slices.AppendSeq(names, maps.Keys(set))))
+}
+
+// These limit the values of --allow-change in a record, which has to fit in one DynamoDB item.
+const (
+	maxAllowed       = 100
+	maxAllowedLength = 300
+)
+
+// AllowChange returns the values of --allow-change for a record. Those that consent to a loss of data come first.
+func AllowChange(o request.Options) []string {
+	var stateful, others []string
+	for _, value := range o.AllowChange {
+		if text := texts.Clip(state.Printable(value), maxAllowedLength); allowchange.IsStateful(value) {
+			stateful = append(stateful, text)
+		} else {
+			others = append(others, text)
+		}
+	}
+
+	values := slices.Concat(stateful, others)
+	if len(values) > maxAllowed {
+		return append(values[:maxAllowed:maxAllowed], fmt.Sprintf("and %d more", len(values)-maxAllowed))
+	}
+	return values
 }
 
 var commitPattern = lazy.Regexp(`^[0-9a-f]{7,64}(-dirty)?$`)

@@ -88,6 +88,11 @@ func (rules Rules) Stack(name string, paths ...string) (Rule, bool) {
 	return rules.first(func(r Rule) bool { return r.property == nil && slices.ContainsFunc(names, r.resource.matches) })
 }
 
+// Everything returns the first rule that allows every change of every resource. Only such a rule covers resources that no plan lists.
+func (rules Rules) Everything() (Rule, bool) {
+	return rules.first(func(r Rule) bool { return r.property == nil && r.selector == "**" })
+}
+
 func (rules Rules) first(matches func(Rule) bool) (Rule, bool) {
 	if i := slices.IndexFunc(rules, matches); i >= 0 {
 		return rules[i], true

@@ -39,6 +39,7 @@ func (t *turn) auditOfWork(w Work) *runlog.Audit {
 	a := t.auditOf(stackRefsOf(w.Targets))
 	a.Commit = w.Commit
 	a.Options = audit.OptionNames(w.Options)
+	a.AllowChange = audit.AllowChange(w.Options)
 	if a.Revert = t.auditOfRevert(w); a.Revert != nil {
 		a.Assembly = "" // A revert deploys another rollout's assembly.
 	}

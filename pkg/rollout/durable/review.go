@@ -200,7 +200,8 @@ func (t *turn) judge(ctx context.Context, j job) (asks bool, _ error) {
 	for clauses := range slices.Chunk(plancheck.DataAtRisk(shown.Stacks), namesPerWarning) {
 		t.warn("the %s in %s puts data at risk: %s", w.Command, w.Environment(), strings.Join(clauses, ", "))
 	}
-	if w.Level == "" || p.Reply != "" || !plancheck.Reaches(w.Level, shown.Stacks) {
+	t.listAllowed(w, shown.Stacks)
+	if w.Level == "" || p.Reply != "" || !plancheck.Reaches(w.Level, plancheck.Unallowed(w.Level, shown.Stacks, w.Options.AllowChange)) {
 		return false, nil
 	}
 	_, err = t.startingStates(ctx, j) // A stale rollout fails without asking.

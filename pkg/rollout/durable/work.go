@@ -41,7 +41,7 @@ type Work struct {
 func newWork(o *spec.Order, command runlog.Command, targets []spec.Target, options map[string]any) (Work, error) {
 	w := Work{Targets: targets, Version: o.Version(), StepOptions: options}
 	if command == runlog.CommandDestroy {
-		w.StepOptions = collections.Merge(collections.Omit(o.Settings, "tags", "stackNameTag"), options)
+		w.StepOptions = collections.Merge(collections.Omit(o.Settings, "tags", "stackNameTag", allowChangeOption), options)
 	} else if len(o.Settings) > 0 {
 		w.StepOptions = collections.Merge(o.Settings, options)
 	}
@@ -62,7 +62,13 @@ func newWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	default:
 		w.Of = runlog.CommandDeploy
 	}
-	err := w.readOptions()
+	if err := w.readOptions(); err != nil {
+		return w, err
+	}
+	if command == runlog.CommandDestroy {
+		return w, nil
+	}
+	err := w.inheritAllowChange(o.Settings)
 	return w, err
 }
 

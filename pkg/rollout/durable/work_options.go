@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -79,7 +80,20 @@ func readRunOption(name string, value any, into *request.Options) error {
 	return nil
 }
 
+const allowChangeOption = "allowChange"
+
+// inheritAllowChange combines the step's allowChange with that of cdk.json, as a command line combines its flag with it.
+func (w *Work) inheritAllowChange(settings map[string]any) error {
+	var inherited request.Options
+	err := readRunOption(allowChangeOption, settings[allowChangeOption], &inherited)
+	w.Options.AllowChange = allowchange.Merge(inherited.AllowChange, w.Options.AllowChange)
+	return err
+}
+
 func checkRunOptions(o *request.Options) error {
+	if _, err := allowchange.Parse(o.AllowChange); err != nil {
+		return spec.Failf("step_invalid", "in the option %s, %v", allowChangeOption, err)
+	}
 	for id, route := range o.RecreateVia {
 		if route != provider.RouteSDK && route != provider.RouteCloudControl {
 			return spec.Failf("step_invalid", "the option recreateVia can't have %s for %s: it is %s or %s", route, id, provider.RouteSDK, provider.RouteCloudControl)

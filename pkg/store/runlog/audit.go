@@ -27,6 +27,8 @@ type Audit struct {
 	Stacks []AuditedStack `json:"stacks,omitempty"`
 	// Options are the names of the options that were set.
 	Options []string `json:"options,omitempty"`
+	// AllowChange has the values of --allow-change. A very long list ends with the number of values that it leaves out.
+	AllowChange []string `json:"allowChange,omitempty"`
 	// Assembly is the SHA-256 digest of the uploaded assembly. If nothing was uploaded, it is the digest of the stacks' templates.
 	Assembly string `json:"assembly,omitempty"`
 	// PolicyVersion is the S3 version ID of the admission policy that `slipway policy put` has stored.
