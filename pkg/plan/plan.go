@@ -7,7 +7,7 @@
 //
 // The files:
 //
-//   - plan.go, outline.go and policy.go have the data types.
+//   - plan.go, loss.go, outline.go and policy.go have the data types.
 //   - build.go plans the deploy or destroy of one stack, and deployment.go plans a deployment of several stacks.
 //   - rollback.go plans the rollback of the current run, and replay.go plans a rollback from the rollback journal.
 //     rollback_order.go orders both.
@@ -166,6 +166,9 @@ type StackView struct {
 	// Predecessor is a deployed stack with stateful resources whose place this new stack seems to take, because the file of moves has such
 	// an entry for another environment.
 	Predecessor string `json:"predecessor,omitempty"`
+	// Losses are the changes of a deploy that need consent. It is nil if no change reaches the level "stateful", and in the plans of
+	// release 0.11.0 and earlier.
+	Losses []Loss `json:"losses,omitzero"`
 	// RevertsDrift is true if the deploy reverts drift in the stack, even if the stack can't be compared.
 	RevertsDrift bool `json:"revertsDrift,omitempty"`
 	// Outline describes how the changes would be applied. It is set only if the caller requested it.

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -99,6 +100,8 @@ type Submitted struct {
 	// ReadOnly and Reverts are those of run.Submission.
 	ReadOnly bool     `json:"readOnly,omitempty"`
 	Reverts  []string `json:"reverts,omitempty"`
+	// Consented is that of run.Submission.
+	Consented []plan.Consent `json:"consented,omitempty"`
 }
 
 // Admitted has the fields of a request that a control plane decides when it admits an upload.
@@ -139,6 +142,9 @@ type Planned struct {
 	Slots []SlotHolder `json:"slots,omitempty"`
 	// Forecast is what the plan of the deployment knows about the values between stacks.
 	Forecast crossstack.Forecast `json:"forecast,omitzero"`
+	// Accepted has the losses for which the plan of the deployment has found consent, and the stateful resources that it has found to be
+	// expendable. A stack's own run does not judge them again.
+	Accepted []plan.Consent `json:"accepted,omitempty"`
 }
 
 // Approval is the approval that an admission rule demands for a stack.

@@ -2,6 +2,7 @@ package run
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -17,6 +18,8 @@ type Submission struct {
 	// Unreviewed is true if the caller would have deployed any plan, as with --yes. A risk that the plan has not shown is then only a
 	// warning. A deploy without a PlanRun is always unreviewed.
 	Unreviewed bool
+	// Consented has the losses that a person has agreed to, at a terminal, in an approval or by a saved plan. planrisk.ConsentTo returns it.
+	Consented []plan.Consent
 	// SourceURL is the address of the pull request or job that requests the run, where it is known.
 	SourceURL string
 	// Commit is the git commit of the app, where it is known.

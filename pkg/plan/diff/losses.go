@@ -127,6 +127,25 @@ func (c Change) LosesOnlyContent() bool {
 	return c.Action != ActionUpdate || len(c.LiveLosses)+len(c.structuralLosses(anyValue)) == 0
 }
 
+// UnstatedLosses returns those of the Losses that the edit of the template does not state: a secret is generated again, a handler deletes
+// data as a side effect, or only the live values show the loss. A shorter retention or a removed protection is what its author has asked for.
+func (c Change) UnstatedLosses() []Loss {
+	var unstated []Loss
+	if c.Action == ActionUpdate {
+		declared := c.losses(anyValue)
+		unstated = slices.DeleteFunc(slices.Clone(c.LiveLosses), func(live Loss) bool {
+			return slices.ContainsFunc(declared, func(l Loss) bool { return l.Property == live.Property })
+		})
+		unstated = append(unstated, c.regeneratedSecret()...)
+	}
+
+	changesInPlace := c.Action == ActionCreate || c.Action == ActionUpdate
+	if changesInPlace && resourcetype.IsCustom(c.Type) && !resourcetype.SetsLogRetention(c.Type) {
+		unstated = append(unstated, c.recordedLosses()...)
+	}
+	return unstated
+}
+
 func anyValue(string) bool { return true }
 
 // losses returns the losses that the changed properties show. named reports whether the name of a deleted part, or a prefix, may be shown.
@@ -151,13 +170,19 @@ func (c Change) recordedLosses() (losses []Loss) {
 }
 
 // structuralLosses returns the losses that make LosesOnlyContent false.
-func (c Change) structuralLosses(named func(part string) bool) (losses []Loss) {
-	if by := resourcetype.Of(c.Type).GeneratedBy; by != "" && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool {
+func (c Change) structuralLosses(named func(part string) bool) []Loss {
+	return append(c.regeneratedSecret(), c.safeguardLosses(false, named)...)
+}
+
+func (c Change) regeneratedSecret() []Loss {
+	by := resourcetype.Of(c.Type).GeneratedBy
+	regenerates := func(pc PropertyChange) bool {
 		return strings.HasPrefix(pc.Path, by+".") || (pc.Path == by && (pc.New != nil || pc.Unknown))
-	}) {
-		losses = append(losses, Loss{Property: by, Summary: "generates a new secret value"})
 	}
-	return append(losses, c.safeguardLosses(false, named)...)
+	if by == "" || !slices.ContainsFunc(c.Changes, regenerates) {
+		return nil
+	}
+	return []Loss{{Property: by, Summary: "generates a new secret value"}}
 }
 
 // overwrittenSecret judges a new SecretString. A template often has placeholders there, which somebody overwrites later. That is not so

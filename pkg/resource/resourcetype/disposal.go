@@ -115,3 +115,8 @@ func ImplicitLogGroup(typeName, physicalID string, properties map[string]any) (n
 
 // IsLogGroup reports whether typeName is the resource type of the log groups that ImplicitLogGroup returns.
 func IsLogGroup(typeName string) bool { return typeName == LogGroup }
+
+// HoldsLogs reports whether a type is that of log groups or of log streams.
+func HoldsLogs(typeName string) bool {
+	return IsLogGroup(typeName) || typeName == "AWS::Logs::LogStream"
+}

@@ -31,6 +31,9 @@ func HandlerTarget(typeName string) string {
 	return ""
 }
 
+// SetsLogRetention reports whether a type is the CDK's custom resource that sets the retention of a log group.
+func SetsLogRetention(typeName string) bool { return typeName == logRetention }
+
 // IsHandlerTarget reports whether a handler's target comes into being with a resource of the given type and custom name. A service names a
 // log group after the resource that writes to it.
 func IsHandlerTarget(handlerType, target, typeName, name string) bool {

@@ -39,7 +39,8 @@ const (
 	AssetOmitted = "asset_omitted"
 	// AssetStorageMissing means that an asset's bucket or repository does not exist. The advice says how to create it.
 	AssetStorageMissing = "asset_storage_missing"
-	// DataLoss and IndexRebuilt are the changes that --force-stateful-recreation allows.
+	// DataLoss means that a deploy would delete or abandon data without consent. IndexRebuilt means that it would rebuild an index of a
+	// table without --force-stateful-recreation.
 	DataLoss     = "data_loss"
 	IndexRebuilt = "index_rebuilt"
 	// NameTaken means that a resource with a new custom name already exists.

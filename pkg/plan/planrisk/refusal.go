@@ -1,0 +1,108 @@
+package planrisk
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+)
+
+// maxNamed limits how many losses a refusal names, and how many values its advice has before they are merged.
+const maxNamed = 20
+
+// Refusal returns the error for the losses that nobody has agreed to, or nil if there are none. It is one diagnostic, so that its advice
+// covers all of them.
+func Refusal(losses []StackLoss) diag.Diagnostics {
+	if len(losses) == 0 {
+		return nil
+	}
+
+	clauses := distinct(collections.Map(losses, func(l StackLoss) string { return l.Summary }))
+	refusal := diag.Diagnostic{
+		Severity: diag.Error, Code: codes.DataLoss, Summary: "the deploy would lose data, and nobody has agreed to that",
+		Detail: strings.Join(clauses[:min(len(clauses), maxNamed)], "; "), Next: advice(losses),
+	}
+	if more := len(clauses) - maxNamed; more > 0 {
+		refusal.Detail += "; the plan has " + texts.Plural(more, "further change") + " of this kind"
+	}
+	if first := losses[0].Stack; !slices.ContainsFunc(losses, func(l StackLoss) bool { return l.Stack != first }) {
+		refusal.Stack = first.Name
+	}
+	return diag.Diagnostics{refusal}
+}
+
+// advice begins with the commands that lose nothing.
+func advice(losses []StackLoss) string {
+	var sentences []string
+	for _, l := range losses {
+		switch {
+		case l.Instead == "":
+		case l.Kind == plan.LossCopy:
+			sentences = append(sentences, "To take over the existing resources instead, run `"+l.Instead+"`.")
+		default:
+			sentences = append(sentences, "To keep a resource that was renamed or moved, run `"+l.Instead+"` first.")
+		}
+	}
+	sentences = distinct(sentences)
+
+	flags := "--force-stateful-recreation"
+	if !slices.ContainsFunc(losses, func(l StackLoss) bool { return l.AllowChange == "" }) {
+		flags = strings.Join(collections.Map(ValuesFor(losses), asFlag), " ")
+	}
+	return strings.Join(append(sentences[:min(len(sentences), maxNamed)], "If the loss is meant, deploy with `"+flags+"`."), " ")
+}
+
+func asFlag(value string) string {
+	if strings.Contains(value, "*") {
+		value = "'" + value + "'"
+	}
+	return "--allow-change " + value
+}
+
+// ValuesFor returns the values of --allow-change that cover some losses. If there are many, it merges those of each stack.
+func ValuesFor(losses []StackLoss) []string {
+	values := distinct(collections.Map(losses, func(l StackLoss) string { return l.AllowChange }))
+	if len(values) <= maxNamed {
+		return values
+	}
+
+	byStack := map[addrs.StackRef][]string{}
+	for _, l := range losses {
+		byStack[l.Stack] = append(byStack[l.Stack], l.AllowChange)
+	}
+	return distinct(collections.Map(losses, func(l StackLoss) string {
+		merged := commonConstruct(byStack[l.Stack]) + "/**"
+		if _, covers := l.AllowedBy(allowchange.Valid([]string{merged}).For(allowchange.Stateful)); covers {
+			return merged
+		}
+		return l.AllowChange
+	}))
+}
+
+// commonConstruct returns the longest path that all values begin with, or "." if there is none.
+func commonConstruct(values []string) string {
+	common := values[0]
+	for _, value := range values {
+		for common != "." && !strings.HasPrefix(value+"/", common+"/") {
+			common = path.Dir(common)
+		}
+	}
+	return common
+}
+
+// distinct returns the texts without repetitions and empty ones, in their order.
+func distinct(all []string) []string {
+	seen := map[string]bool{"": true}
+	return slices.DeleteFunc(all, func(text string) bool {
+		repeated := seen[text]
+		seen[text] = true
+		return repeated
+	})
+}
