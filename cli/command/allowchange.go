@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 )
 
 const allowChangeForm = "A value has the form [CHECKS=]RESOURCE[#PROPERTY], such as destructive=AWS::ApiGateway::Deployment or Shop/Handler#Code."
@@ -76,11 +77,11 @@ func (c *change) unmatchedValues(values []string, list []plan.StackView) (warnin
 	}
 
 	for _, rule := range allowchange.Valid(values) {
-		selectsStack := slices.ContainsFunc(list, func(v plan.StackView) bool {
-			_, ok := allowchange.Rules{rule}.For(allowchange.Stateful).Stack(v.Stack)
-			return ok && (v.Duplicate || v.Predecessor != "")
+		coversLoss := slices.ContainsFunc(planrisk.Losses(list), func(loss planrisk.StackLoss) bool {
+			_, found := loss.AllowedBy(allowchange.Rules{rule}.For(allowchange.Stateful))
+			return found
 		})
-		if !selectsStack && !slices.ContainsFunc(resources, rule.Selects) {
+		if !coversLoss && !slices.ContainsFunc(resources, rule.Selects) {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: "allow_change_unmatched", Summary: "--allow-change '" + rule.Text + "' selects no resource of the selected stacks",
 				Next: "Name a resource type, or a construct path that starts with its stack, such as Shop/Files or Shop/Api/**.",

@@ -108,6 +108,7 @@ func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		return req, err
 	}
 	req.Audit = &runlog.Audit{Name: sub.Caller, Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options), Stacks: audited(req.Stacks)}
+	req.Audit.AllowChange = audit.AllowChange(sub.Options)
 	req.Audit.SourceURL = audit.SourceURL(sub.SourceURL)
 	if !sub.Deploys() {
 		return req, nil

@@ -72,7 +72,7 @@ func allow(level string, list []plan.StackView, values []string) (rest []plan.St
 
 // allowStack removes from a plan the allowed reasons for which the stack as a whole reaches the level.
 func (a allowance) allowStack(v *plan.StackView) (allowed []AllowedChange) {
-	if rule, ok := a.rules.Stack(v.Stack); ok && a.level == Stateful && (v.Duplicate || v.Predecessor != "") {
+	if rule, ok := a.rules.Stack(v.Stack, pathInLosses(*v, "")); ok && a.level == Stateful && (v.Duplicate || v.Predecessor != "") {
 		v.Duplicate = false
 		v.Predecessor = ""
 		allowed = append(allowed, a.entry(*v, "", v.Stack, rule))
@@ -137,7 +137,6 @@ func (a allowance) counts(v plan.StackView, risks []planrisk.DataRisk, c diff.Ch
 
 // judge reports whether the rules allow everything through which a change reaches the level, and lists what they allow.
 func (a allowance) judge(v plan.StackView, c diff.Change) (allowed []AllowedChange, ok bool) {
-	resource := allowchange.ResourceOf(v.Stack, c)
 	if resourcetype.IsStack(c.Type) {
 		inner := a.nestedIn(v, c)
 		compared := inner >= 0 && planrisk.Undecided(a.rest[inner]) == ""
@@ -149,6 +148,15 @@ func (a allowance) judge(v plan.StackView, c diff.Change) (allowed []AllowedChan
 		}
 	}
 
+	if a.level == Stateful {
+		return a.judgeLosses(v, c)
+	}
+	return a.judgeResource(v, c)
+}
+
+// judgeResource is judge for the rules that select the changed resource itself.
+func (a allowance) judgeResource(v plan.StackView, c diff.Change) (allowed []AllowedChange, ok bool) {
+	resource := resourceOf(v, c)
 	if rule, ok := a.rules.Resource(resource); ok {
 		return []AllowedChange{a.entry(v, c.LogicalID, resource.Selector(), rule)}, true
 	}
