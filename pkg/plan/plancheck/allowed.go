@@ -114,6 +114,13 @@ func (a allowance) allowChanges(v *plan.StackView) (allowed []AllowedChange) {
 		}
 
 		allowed = append(allowed, entries...)
+		if c.Action == diff.ActionCreate {
+			// An unknown output counts only while a resource changes. One that now refers to this resource is an edit of its own.
+			v.Outputs = collections.Map(v.Outputs, func(o diff.OutputChange) diff.OutputChange {
+				o.Unknown = false
+				return o
+			})
+		}
 		if a.level == Broadening {
 			v.Broadened = slices.DeleteFunc(slices.Clone(v.Broadened), func(b diff.Broadening) bool { return b.LogicalID == c.LogicalID })
 			v.Access = slices.DeleteFunc(slices.Clone(v.Access), func(e diff.AccessChange) bool { return e.LogicalID == c.LogicalID })
