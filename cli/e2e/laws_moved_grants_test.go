@@ -50,6 +50,8 @@ var (
 	asPermission    = grantForm{typeName: "AWS::Lambda::Permission", text: `"FunctionName": HOLDER, "Action": "lambda:InvokeFunction", GRANT`}
 	asRule          = grantForm{typeName: "AWS::EC2::SecurityGroupIngress", text: `"GroupId": HOLDER, ` + grantRule}
 	inSecurityGroup = grantForm{list: "SecurityGroupIngress", text: grantRule}
+	asEgressRule    = grantForm{typeName: "AWS::EC2::SecurityGroupEgress", text: asRule.text}
+	asInlineEgress  = grantForm{list: "SecurityGroupEgress", text: grantRule}
 )
 
 // grantMove takes a grant from one form to another.
@@ -59,15 +61,17 @@ type grantMove struct {
 }
 
 var grantMoves = map[string]grantMove{
-	"from a policy to a managed policy":   {roleHolder, asPolicy, asManagedPolicy},
-	"from a managed policy to another":    {roleHolder, asManagedPolicy, asManagedPolicy},
-	"from the role to a managed policy":   {roleHolder, inRole, asManagedPolicy},
-	"from the role to a policy":           {roleHolder, inRole, asPolicy},
-	"from a policy to the role":           {roleHolder, asPolicy, inRole},
-	"from a policy to a role policy":      {roleHolder, asPolicy, asRolePolicy},
-	"from a Lambda permission to another": {functionHolder, asPermission, asPermission},
-	"from the security group to a rule":   {securityGroupHolder, inSecurityGroup, asRule},
-	"from a rule to the security group":   {securityGroupHolder, asRule, inSecurityGroup},
+	"from a policy to a managed policy":         {roleHolder, asPolicy, asManagedPolicy},
+	"from a managed policy to another":          {roleHolder, asManagedPolicy, asManagedPolicy},
+	"from the role to a managed policy":         {roleHolder, inRole, asManagedPolicy},
+	"from the role to a policy":                 {roleHolder, inRole, asPolicy},
+	"from a policy to the role":                 {roleHolder, asPolicy, inRole},
+	"from a policy to a role policy":            {roleHolder, asPolicy, asRolePolicy},
+	"from a Lambda permission to another":       {functionHolder, asPermission, asPermission},
+	"from the security group to a rule":         {securityGroupHolder, inSecurityGroup, asRule},
+	"from a rule to the security group":         {securityGroupHolder, asRule, inSecurityGroup},
+	"from the security group to an egress rule": {securityGroupHolder, asInlineEgress, asEgressRule},
+	"from an egress rule to the security group": {securityGroupHolder, asEgressRule, asInlineEgress},
 }
 
 // declaredGrant is a grant of a template. Its holder is the resource Holder, unless it has the logical ID of another or an expression.

@@ -90,6 +90,7 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 	reader := &accessReader{rec: rec}
 	webACLs := firewallsOf(changes, rec, desired)
 	ending := endingIn(changes, rec)
+	egress := egressRules{changes: changes, rec: rec, desired: desired}
 	for _, c := range changes {
 		// A retained resource stays in AWS, so its statements still apply. That is not so if another resource overwrites it (HeldBy).
 		//
@@ -118,7 +119,7 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 			ending.setHolders(t.after.grants, c.Type, physicalID)
 			t.opened = append(t.opened, lostGuards(c, had, wanted)...)
 		}
-		list = append(list, t)
+		list = append(list, egress.closing(t))
 	}
 	return indexed(list)
 }
@@ -159,6 +160,11 @@ func (all transitions) gains(t transition) []remainder {
 		// A replacement is a new resource. The permissions of its inline policies and rules therefore count as new, even if they are the
 		// same.
 		granted = slices.DeleteFunc(slices.Clone(granted), func(e accessEntry) bool { return len(e.targets) == 0 })
+	}
+	if !t.after.hasDefaultEgress() {
+		// The default rule may be gone already, so it covers no declared rule. A rule of another stack revokes it too, and it does not come
+		// back when the last rule is removed.
+		granted = withoutDefaultEgress(granted)
 	}
 	var elsewhere grantIndex
 	if t.shares() {

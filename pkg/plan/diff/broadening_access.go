@@ -36,6 +36,8 @@ type accessEntry struct {
 	// condition is the Condition of a statement, and traffic is what a security group rule matches.
 	condition any
 	traffic   *traffic
+	// defaultEgress is true for the rule that EC2 creates with a security group, and that no property declares.
+	defaultEgress bool
 	// unreadable is the name of the property, if the entry stands for a policy that can't be analyzed.
 	unreadable string
 	// property is the top-level property that has the statement. A statement covers only those of the same property.

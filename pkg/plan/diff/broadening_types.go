@@ -54,6 +54,7 @@ func (a *access) ofType(typ string, p map[string]any) {
 			// A group without egress rules keeps the default rule:
 			// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-securitygroup.html
 			a.rule("egress", map[string]any{"IpProtocol": "-1", "CidrIp": "0.0.0.0/0"})
+			a.grants[len(a.grants)-1].defaultEgress = true
 		}
 	}
 }
