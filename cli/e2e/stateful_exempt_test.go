@@ -127,6 +127,16 @@ func TestASwitchIsJudgedOnDecodedUserDataAndNotOnADescription(t *testing.T) {
 		"a script gains a bucket, and another line gets a topic": {
 			before: []string{script(`TOPIC=none`)}, after: []string{one, `"News": {"Type": "AWS::SNS::Topic"}`, script(`TOPIC=${News}\nLOGS=${One}`)},
 		},
+		"a script prints a bucket, and a similar line is reworded": {
+			before: []string{script(`echo Build started\nnpm ci`)}, after: []string{one, script(`echo Build begins\nnpm ci\necho ${One}`)},
+		},
+		"a document gains a line with only a bucket, and another line changes": {
+			before: []string{script(`level: info\nbuckets:`)}, after: []string{one, script(`level: debug\nbuckets:\n  ${One}`)},
+		},
+		"a command leaves an outside bucket, and a similar command is added": {
+			[]string{script(`aws s3 sync s3://uploads /srv`)},
+			[]string{one, script(`aws s3 sync s3://${One} /srv\naws s3 sync s3://themes /srv`)}, "switches from uploads",
+		},
 		"a variable named Comment":            {[]string{one, variable("Comment", "One")}, []string{one, two, variable("Comment", "Two")}, "switches from App/One"},
 		"a variable named ProductDescription": {[]string{one, variable("ProductDescription", "One")}, []string{one, two, variable("ProductDescription", "Two")}, "switches from App/One"},
 		"a variable named Statement":          {[]string{one, variable("Statement", "One")}, []string{one, two, variable("Statement", "Two")}, "switches from App/One"},

@@ -29,6 +29,8 @@ func (f switchFinder) fromOutside(p *Stack, old string, now []string, gained []s
 	lines := strings.Split(strings.Join(now, "\n"), "\n")
 	kept := collections.Set(lines)
 	changed := slices.DeleteFunc(strings.Split(old, "\n"), func(line string) bool { return kept[line] })
+	before := collections.Set(strings.Split(old, "\n"))
+	added := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return before[line] })
 	for _, line := range lines {
 		stores := f.inLine(p, line)
 		at := slices.IndexFunc(gained, func(s store) bool { return slices.ContainsFunc(stores, s.is) })
@@ -36,12 +38,22 @@ func (f switchFinder) fromOutside(p *Stack, old string, now []string, gained []s
 			continue
 		}
 		for _, was := range changed {
-			if word, found := f.displaced(was, []string{line}); found {
+			if word, found := f.displaced(was, []string{line}); found && !hasCloserSuccessor(was, line, added) {
 				return storeSwitch{from: store{physicalID: word}, to: gained[at]}, true
 			}
 		}
 	}
 	return storeSwitch{}, false
+}
+
+// hasCloserSuccessor reports whether one of the added lines keeps more words of an old line than the given line does. The old line was
+// then reworded, and the given line is an addition.
+func hasCloserSuccessor(was, line string, added []string) bool {
+	_, lost := wordsOf(was, []string{line})
+	return slices.ContainsFunc(added, func(other string) bool {
+		_, lostInOther := wordsOf(was, []string{other})
+		return len(lostInOther) < len(lost)
+	})
 }
 
 // inLine returns the stores that a line of a planned text names, or will name once its unknown parts are known.
