@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func newPolicy(inv *invocation) *cobra.Command {
@@ -98,6 +99,10 @@ func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err er
 		return err
 	}
 	warnings = append(warnings, stored.directory.Outdated(ctx, body)...)
+	if policy, err := admission.ParsePolicy(body); err == nil { // reportPolicy reports the error.
+		deployed := func() ([]addrs.StackRef, error) { return stored.deployed(ctx) }
+		warnings = append(warnings, policyfile.Undeployed(policy, inv.Clock.Now(), deployed)...)
+	}
 	return reportPolicy(inv, stored.location, body, stored.target, warnings)
 }
 

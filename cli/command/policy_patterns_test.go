@@ -50,6 +50,7 @@ func TestPutComparesAFreezeWithTheDeployedStacksAndTheRules(t *testing.T) {
 	o.run(ExitDone, "policy put --yes "+mistaken, `"slipway*" in "stacks" matches no deployed stack`, `Did you mean "Slipway*"?`,
 		"has an exception for "+arn+", but no rule", "Only a control plane enforces it")
 	o.run(ExitDone, "policy show", `"until": "2999-01-01 09:00+0100"`)
+	o.run(ExitDone, "policy check", `"slipway*" in "stacks" matches no deployed stack`, `Did you mean "Slipway*"?`)
 
 	corrected := o.file("policy.json", policyWithFreeze(`"stacks": ["Slipway*"]`))
 	if printed := o.run(ExitDone, "policy put --yes --json "+corrected); strings.Contains(printed, `"warnings"`) {

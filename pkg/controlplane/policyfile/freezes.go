@@ -29,7 +29,7 @@ func canFreeze(f freeze.Freeze) bool {
 	})
 }
 
-// freezeWarnings warns if freeze i has ended, or if one of its exceptions lets nobody change a frozen stack.
+// freezeWarnings warns if freeze i has ended, if it refuses nothing, or if one of its exceptions lets nobody change a frozen stack.
 func freezeWarnings(p admission.Policy, i int, body []byte, t Target) diag.Diagnostics {
 	f := p.Freezes[i]
 	name := freezeName(i)
@@ -37,7 +37,7 @@ func freezeWarnings(p admission.Policy, i int, body []byte, t Target) diag.Diagn
 		return diag.Diagnostics{warning("freeze_ended", name+" has ended", "it lasted until "+f.Until, `Remove it, or correct its "until".`)}
 	}
 
-	var found diag.Diagnostics
+	found := unmatchedByRules(p.Rules, f, name, t.Account)
 	for _, caller := range f.Except {
 		unmatched := unmatchedPrincipals(name, withoutInboxes([]string{caller}), t.Unstored)
 		found = append(found, unmatched...)
@@ -49,6 +49,40 @@ func freezeWarnings(p admission.Policy, i int, body []byte, t Target) diag.Diagn
 				"an exception lifts only the freeze, so the caller's requests are still refused",
 				"Add the caller to a rule for these stacks, or remove the exception."))
 		}
+	}
+	return found
+}
+
+// unmatchedByRules warns if a freeze, or one of its patterns, covers no stack that a rule allows to change. That is the sign of a typo in a
+// well-formed pattern. patternProblems reports the malformed ones.
+func unmatchedByRules(rules []admission.Rule, f freeze.Freeze, name, own string) (found diag.Diagnostics) {
+	const code, why = "freeze_never_matches", "a stack is frozen only if its account, its region and its name all match"
+	refusesSome := func(f freeze.Freeze) bool {
+		return slices.ContainsFunc(rules, func(r admission.Rule) bool { return mayChangeFrozen(r, f, own) })
+	}
+
+	if !canFreeze(f) {
+		return nil
+	}
+	if !refusesSome(f) {
+		return diag.Diagnostics{warning(code, name+" covers no stack that a rule allows to change", why, `Correct its "accounts", "regions" or "stacks".`)}
+	}
+
+	// Each pattern is tried as the only one of its list.
+	narrowed := f
+	for _, l := range []struct {
+		key      string
+		patterns *[]string
+	}{{byName.key, &narrowed.Stacks}, {byAccount.key, &narrowed.Accounts}, {byRegion.key, &narrowed.Regions}} {
+		all := *l.patterns
+		for _, pattern := range all {
+			*l.patterns = []string{pattern}
+			if canFreeze(narrowed) && !refusesSome(narrowed) {
+				summary := fmt.Sprintf("%s has %q in %q, which covers no stack that a rule allows to change", name, pattern, l.key)
+				found = append(found, warning(code, summary, why, "Correct the pattern, or remove it."))
+			}
+		}
+		*l.patterns = all
 	}
 	return found
 }

@@ -21,7 +21,7 @@ func TestAnExceptionNeedsARuleForTheFrozenStacks(t *testing.T) {
 		"an ARN that may have that ID":  {role + "ops", `"principals": ["AROAOPS:*"], "stacks": ["*"]`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			body := `{"version": 1, "rules": [{` + test.rule + `}], "freezes": [
+			body := `{"version": 1, "rules": [{` + test.rule + `}, {"inboxes": ["other"], "stacks": ["*"]}], "freezes": [
 				{"reason": "sale", "until": "2027-02-01T00:00:00Z", "stacks": ["Prod-*"], "except": ["` + test.except + `"]}]}`
 
 			_, found := Check([]byte(body), Target{Unstored: true, Strict: true})
@@ -33,7 +33,8 @@ func TestAnExceptionNeedsARuleForTheFrozenStacks(t *testing.T) {
 }
 
 func TestTimesAreStoredAsTheyAreWritten(t *testing.T) {
-	const written = `{"version": 1, "freezes": [{"reason": "sale", "from": "2027-02-01 09:00+0100", "until": "2027-02-04T09:00:00.000+00:00"}]}`
+	const written = `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"]}],
+		"freezes": [{"reason": "sale", "from": "2027-02-01 09:00+0100", "until": "2027-02-04T09:00:00.000+00:00"}]}`
 
 	stored, err := directory().Resolve(t.Context(), []byte(written))
 	if err != nil {

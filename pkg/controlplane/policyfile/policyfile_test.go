@@ -75,6 +75,12 @@ func TestCheckFindsMistakesInFreezes(t *testing.T) {
 	}{
 		"it covers a rule":            {freezes: sale(`, "stacks": ["*-prod"], "accounts": ["444455556666"], "except": ["inbox/web", "AROAOPS:*"]`)},
 		"it has ended":                {freezes: sale(""), target: Target{Now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, want: "freeze_ended"},
+		"it has another stack":        {freezes: sale(`, "stacks": ["wbe-*"]`), want: "freeze_never_matches"},
+		"it has another case":         {freezes: sale(`, "stacks": ["Web-*"]`), want: "freeze_never_matches"},
+		"it has another account":      {freezes: sale(`, "accounts": ["444455556667"]`), want: "freeze_never_matches"},
+		"it has another region":       {freezes: sale(`, "regions": ["us-east-1"]`), want: "freeze_never_matches"},
+		"one of two stacks is wrong":  {freezes: sale(`, "stacks": ["web-a", "wbe-b"], "regions": ["eu-west-1"]`), want: "freeze_never_matches"},
+		"one of two regions is wrong": {freezes: sale(`, "regions": ["eu-west-1", "us-west-1"]`), want: "freeze_never_matches"},
 		"it has a malformed account":  {freezes: sale(`, "accounts": ["prod"]`), want: "list_never_matches"},
 		"an exception has no session": {freezes: sale(`, "except": ["AROAOPS"]`), want: "principal_never_matches"},
 		"it has an unknown field":     {freezes: sale(`, "stack": ["web"]`), want: "error invalid_admission_policy"},
