@@ -196,7 +196,7 @@ func (p *Publisher) open(ctx context.Context, a assembly.Asset) (body io.ReadSee
 		return nil, 0, nil, fmt.Errorf("reading its source: %w", err)
 	}
 	if a.Packaging == "zip" {
-		return zipped(ctx, a.Path, p.TempDir)
+		return zipped(ctx, a, p.TempDir)
 	}
 	if !info.Mode().IsRegular() {
 		return nil, 0, nil, notAFile(a)

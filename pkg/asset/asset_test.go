@@ -186,7 +186,7 @@ func TestPublishWritesEveryDestinationThatIsMissing(t *testing.T) {
 func TestPublishAZippedFileHoldsTheFile(t *testing.T) {
 	src := filepath.Join(t.TempDir(), "one.txt")
 	put(t, src, "1", 0o644)
-	files, err := Files(src)
+	files, err := Files(assembly.Asset{Path: src})
 	if err != nil || len(files) != 1 || files[0].Name != "one.txt" {
 		t.Errorf("files %v, error %v", files, err)
 	}

@@ -16,7 +16,7 @@ const smallSource = 1 << 20
 // shortcut does not apply to the asset, or if anything fails. It drops the error, because the caller then publishes the usual way: it
 // checks whether the object exists, and uploads it if not. So a role with read-only access still succeeds if the asset is already there.
 func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) (_ Outcome, ok bool) {
-	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a.Path) {
+	if p.Create == nil || p.Source != nil || Made(a) || len(a.Destinations) != 1 || !isSmall(a) {
 		return Outcome{}, false
 	}
 	loc, err := Resolve(a.Destinations[0], env)
@@ -53,9 +53,9 @@ func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) 
 
 var errLarge = errors.New("the source is not small")
 
-func isSmall(source string) bool {
+func isSmall(a assembly.Asset) bool {
 	var total int64
-	return eachFile(source, func(_ File, size int64) error {
+	return eachFile(a, func(_ File, size int64) error {
 		if total += size; total > smallSource {
 			return errLarge
 		}

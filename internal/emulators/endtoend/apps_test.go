@@ -23,6 +23,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -111,7 +112,7 @@ var kernelFolder = regexp.MustCompile(`jsii-(kernel-|runtime\.)\w+`)
 
 func filesOf(t *testing.T, dir string) map[string]string {
 	t.Helper()
-	files, err := asset.Files(dir)
+	files, err := asset.Files(assembly.Asset{Path: dir})
 	bodies := map[string]string{}
 	for _, f := range files {
 		body, unread := os.ReadFile(f.Path)

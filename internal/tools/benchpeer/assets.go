@@ -18,6 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/aws/s3client"
 )
@@ -112,7 +113,7 @@ func (f folder) fill(size int64) error {
 }
 
 func (f folder) size() (total int64, err error) {
-	files, err := asset.Files(f.dir)
+	files, err := asset.Files(assembly.Asset{Path: f.dir})
 	for _, file := range files {
 		info, err := os.Stat(file.Path)
 		if err != nil {

@@ -111,6 +111,8 @@ type Asset struct {
 	Packaging    string        `json:"Packaging"`
 	Executable   []string      `json:"Executable"`
 	Destinations []Destination `json:"Destinations"`
+	// RejectExternalLinks is true if the archive of a directory must not have a file that a symbolic link reaches outside the directory.
+	RejectExternalLinks bool `json:"RejectExternalLinks,omitempty"`
 	// Image holds an image asset's build settings from the manifest. The settings may contain secrets, so they are not serialized to JSON. A
 	// map loses the order of settings such as build arguments. ReadImageBuild returns them in order.
 	Image map[string]any `json:"-"`

@@ -27,6 +27,7 @@ type fileAsset struct {
 	Source      struct {
 		Path       string   `json:"path"`
 		Packaging  string   `json:"packaging"`
+		Symlinks   string   `json:"symlinks"`
 		Executable []string `json:"executable"`
 	} `json:"source"`
 	Destinations ordered[destination] `json:"destinations"`
@@ -132,7 +133,10 @@ func (r *reader) fileAsset(manifest, id string, f fileAsset) (Asset, error) {
 	switch a.Packaging {
 	case "":
 		a.Packaging = "file"
-	case "file", "zip":
+	case "file":
+	case "zip":
+		// Schema 56 has only one other value, FOLLOW_INTERNAL_REJECT_EXTERNAL. An unknown value may be a restriction too.
+		a.RejectExternalLinks = f.Source.Symlinks != "" && f.Source.Symlinks != "FOLLOW_ALL"
 	default:
 		return a, badAsset(id, fmt.Sprintf("its packaging %q is neither file nor zip", a.Packaging))
 	}

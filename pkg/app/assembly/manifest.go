@@ -16,10 +16,10 @@ import (
 )
 
 // SchemaVersion is the newest major version of the cloud assembly schema that this package understands. This version is written by
-// aws-cdk-lib 2.277, which uses @aws-cdk/cloud-assembly-schema 55. Each revision of the schema has a new major version, and all older
+// aws-cdk-lib 2.280, which uses @aws-cdk/cloud-assembly-schema 56. Each revision of the schema has a new major version, and all older
 // revisions can be read (https://github.com/aws/aws-cdk-cli/tree/main/packages/%40aws-cdk/cloud-assembly-schema). A newer revision is read
 // too, with a warning in Assembly.Warnings.
-const SchemaVersion = 55
+const SchemaVersion = 56
 
 // ManifestFile is the name of the manifest inside a cloud assembly.
 const ManifestFile = "manifest.json"

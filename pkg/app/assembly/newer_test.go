@@ -72,3 +72,19 @@ func TestAnUnknownArtifactKeepsTheOrderOfStacks(t *testing.T) {
 		t.Errorf("the last stack is %s and depends on %v, want A after B", last.Name, last.DependsOn)
 	}
 }
+
+func TestExternalLinksAreRejectedUnderEveryRuleButFollowAll(t *testing.T) {
+	for field, want := range map[string]bool{
+		``:                           false,
+		`, "symlinks": "FOLLOW_ALL"`: false,
+		`, "symlinks": "FOLLOW_INTERNAL_REJECT_EXTERNAL"`: true,
+		`, "symlinks": "OF_A_LATER_SCHEMA"`:               true,
+	} {
+		asm := twoStacks(t, SchemaVersion, `"Assets"`, `, "files": {"1": {"source": {"path": "a", "packaging": "zip"`+field+`}}}`)
+
+		a := asm.Stacks[slices.IndexFunc(asm.Stacks, func(s *Stack) bool { return s.Name == "A" })].Assets[0]
+		if a.RejectExternalLinks != want {
+			t.Errorf("with %q, RejectExternalLinks is %v, want %v", field, a.RejectExternalLinks, want)
+		}
+	}
+}

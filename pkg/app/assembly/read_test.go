@@ -190,7 +190,7 @@ func TestReadRefuses(t *testing.T) {
 		{"artifacts that are no object", map[string]string{"manifest.json": `{"version": "55.0.0", "artifacts": []}`}, "expected an object"},
 		{"an artifact that is null", map[string]string{"manifest.json": `{"version": "55.0.0", "artifacts": {"A": null}}`}, `artifact "A" is null`},
 		{"a manifest without version", map[string]string{"manifest.json": `{"artifacts": {}}`}, "not a version number"},
-		{"a newer manifest that can't be read", map[string]string{"manifest.json": `{"artifacts": [], "version": "99.0.0", "minimumCliVersion": "2.2000.0"}`}, "schema version 99.0.0, and this Slipway knows versions up to 55"},
+		{"a newer manifest that can't be read", map[string]string{"manifest.json": `{"artifacts": [], "version": "99.0.0", "minimumCliVersion": "2.2000.0"}`}, "schema version 99.0.0, and this Slipway knows versions up to 56"},
 		{"a template that is missing", with(oneStack("", ""), "A.template.json", ""), "A: the template is missing"},
 		{"a template that is not JSON", with(oneStack("", ""), "A.template.json", "{"), "A: cannot read"},
 		{"a template outside", with(oneStack("", ""), "manifest.json", `{"version": "55.0.0", "artifacts": {"A": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "../A.template.json"}}}}`), "the template lies outside"},

@@ -149,7 +149,7 @@ func TestAppEnvironment(t *testing.T) {
 	env := environ(strings.Split(read(t, dir, "env"), "\n"))
 	for name, want := range map[string]string{
 		"CDK_OUTDIR": filepath.Join(dir, "cdk.out"), "CDK_DEFAULT_REGION": "eu-west-3", "CDK_DEFAULT_ACCOUNT": "111122223333",
-		"CDK_CLI_ASM_VERSION": "55.0.0", "CDK_CLI_VERSION": cliVersion, "OWN": "1", "CONTEXT_OVERFLOW_LOCATION_ENV": "",
+		"CDK_CLI_ASM_VERSION": "56.0.0", "CDK_CLI_VERSION": cliVersion, "OWN": "1", "CONTEXT_OVERFLOW_LOCATION_ENV": "",
 	} {
 		if got := env.get(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)

@@ -125,7 +125,7 @@ func (g *fileCollector) asset(ctx context.Context, a assembly.Asset) error {
 		}
 		return err
 	}
-	files, err := asset.Files(a.Path)
+	files, err := asset.Files(a)
 	if errors.Is(err, fs.ErrNotExist) {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "asset_unusable", Summary: "the source of an asset is missing",

@@ -157,6 +157,22 @@ func TestGatherRefuses(t *testing.T) {
 			}
 		}
 	})
+	t.Run("a link that the manifest forbids", func(t *testing.T) {
+		asm := app(t)
+		if err := os.Symlink("../tree.json", filepath.Join(asm.Dir, "asset.1", "leak")); err != nil {
+			t.Fatal(err)
+		}
+		a := &asm.Stacks[slices.IndexFunc(asm.Stacks, func(s *assembly.Stack) bool { return s.Name == "A" })].Assets[0]
+		a.RejectExternalLinks = true
+
+		const want = "leads outside it"
+		if _, err := Gather(ctx, asm, asm.Stacks); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Gather returns %v, want an error containing %q", err, want)
+		}
+		if _, err := GatherAsset(ctx, asm, *a); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("GatherAsset returns %v, want an error containing %q", err, want)
+		}
+	})
 	t.Run("a missing source", func(t *testing.T) {
 		asm := app(t)
 		if err := os.RemoveAll(filepath.Join(asm.Dir, "asset.1")); err != nil {

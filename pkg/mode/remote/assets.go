@@ -46,7 +46,7 @@ func omitsAssets(stacks []*assembly.Stack) bool {
 			return true
 		}
 		// A source that can't be read may not be needed. An empty directory can be told from an omitted one only by an archive of its own.
-		files, err := asset.Files(a.Path)
+		files, err := asset.Files(a.Asset)
 		if err != nil || len(files) == 0 {
 			return true
 		}

@@ -29,3 +29,21 @@ func TestOnlyWhatStaysTheSameIsKept(t *testing.T) {
 		t.Errorf("kept %v, %v", kept, err)
 	}
 }
+
+func TestALinkThatTheManifestForbidsIsNotCopied(t *testing.T) {
+	project := t.TempDir()
+	if err := os.CopyFS(project, fstest.MapFS{"key": {}, "cdk.out/manifest.json": {}, "cdk.out/asset.1/index.js": {}}); err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(project, "cdk.out")
+	a := assembly.Asset{Path: filepath.Join(dir, "asset.1"), RejectExternalLinks: true}
+	if err := os.Symlink("../../key", filepath.Join(a.Path, "key")); err != nil {
+		t.Fatal(err)
+	}
+
+	err := LocalSite{Dir: t.TempDir()}.Copy("1", &assembly.Assembly{Dir: dir, Stacks: []*assembly.Stack{{Assets: []assembly.Asset{a}}}})
+
+	if err == nil || !strings.Contains(err.Error(), "leads outside it") {
+		t.Errorf("got %v, want the link to be refused", err)
+	}
+}
