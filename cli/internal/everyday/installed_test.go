@@ -69,13 +69,24 @@ func TestTheInstalledCDKHasNoNewUpdateOrCreationPolicy(t *testing.T) {
 	checkNothingNew(t, "testdata/cdk-resource-policies.txt", "field of a resource's policy", fields)
 }
 
+// typesWithoutSchema lists the types of the CDK that the newest sources of `make schema` did not have yet.
+const typesWithoutSchema = "testdata/cdk-types-without-schema.txt"
+
 func TestTheInstalledCDKHasNoNewResourceType(t *testing.T) {
-	typeName := regexp.MustCompile(`CFN_RESOURCE_TYPE_NAME ?= ?"([^"]+)"`)
+	awaited := strings.Fields(string(must(os.ReadFile(typesWithoutSchema))))
+	for _, name := range awaited {
+		if _, embedded := schema.Lookup(name); embedded {
+			t.Errorf("%s now has a schema: remove it from %s", name, typesWithoutSchema)
+		}
+	}
+
+	typeName := regexp.MustCompile(`CFN_RESOURCE_TYPE_NAME\s*=\s*"([^"]+)"`)
 	count := 0
 	for _, file := range must(filepath.Glob(cdkLibrary(t) + "/*/lib/*.generated.js")) {
-		for _, m := range typeName.FindAllSubmatch(must(os.ReadFile(file)), -1) {
+		source := strings.ReplaceAll(string(must(os.ReadFile(file))), "\\\n", "") // The CDK's minifier wraps lines, also within a string.
+		for _, m := range typeName.FindAllStringSubmatch(source, -1) {
 			count++
-			if _, embedded := schema.Lookup(string(m[1])); !embedded {
+			if _, embedded := schema.Lookup(m[1]); !embedded && !slices.Contains(awaited, m[1]) {
 				t.Errorf("new type %s: run `make schema`", m[1])
 			}
 		}
