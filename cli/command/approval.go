@@ -3,14 +3,14 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 
-	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // The levels that --require-approval and diff --fail-on take.
@@ -23,6 +23,9 @@ const (
 )
 
 const chooseLevel = "Choose " + plancheck.Levels + "."
+
+// namedLosses limits the losses that a question names. The plan above it marks each of them.
+const namedLosses = 10
 
 // checkLevel returns an error if a flag's value is not a valid approval level. An empty value selects the flag's default.
 func checkLevel(flag, level string) error {
@@ -46,34 +49,39 @@ func (c *change) warnOfIgnoredLevel() {
 
 	c.Streams.Diagnostics(diag.Diagnostics{{
 		Severity: diag.Warning, Code: "approval_level_ignored", Summary: "--require-approval " + level + " has no effect",
-		Detail: "--yes approves every change, whatever its level",
+		Detail: "--yes skips the question at every level",
 		Next:   "Leave out --yes, unless you have reviewed this plan. The deploy then stops only at the level " + level + ".",
 	}})
 }
 
-// duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.
-func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []addrs.StackRef) {
-	attended := c.Streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
-	for _, v := range list {
-		if v.Duplicate && attended {
-			stacks = append(stacks, plan.StackOf(v))
+// askIfNeeded asks the user to approve a plan that needs it, and returns an error unless the user does. A loss needs an answer at every
+// level. If nobody can give one, the deploy starts nevertheless: the planner refuses it, or holds it for an admission rule's approval.
+func (c *change) askIfNeeded(ctx context.Context, p planned) (asked bool, _ error) {
+	loses := len(planrisk.Unconsented(p.views)) > 0
+	if atRisk := c.statefulAtRisk(p.views); c.flags.keepsStateful != "" && (loses || len(atRisk) > 0) {
+		return true, c.approveStateful(ctx, p, atRisk)
+	}
+
+	reachesLevel := plancheck.Reaches(c.flags.cdkCompat.RequireApproval, c.unallowed(p.views)) || planrisk.RevertsDrift(p.views)
+	asksAboutLoss := loses && c.Streams.InTerminal
+	if c.flags.Yes || (!reachesLevel && !asksAboutLoss) {
+		return false, nil
+	}
+	return true, c.approve(ctx, p)
+}
+
+// showLosses names the losses to which an answer would consent, and the commands that would avoid them.
+func (c *change) showLosses(list []plan.StackView) {
+	losses := planrisk.Unconsented(list)
+	if len(losses) == 0 {
+		return
+	}
+
+	clauses := slices.Compact(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Summary }))
+	c.Streams.Notice("This deploy loses data: %s.", texts.FirstFew(clauses, namedLosses))
+	for _, command := range collections.SortUnique(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Instead })) {
+		if command != "" {
+			c.Streams.Notice("To keep the existing resources instead, answer no and run `%s`.", command)
 		}
 	}
-	return stacks
-}
-
-func (c *change) approveDuplicates(ctx context.Context, p planned, stacks []addrs.StackRef) error {
-	names := collections.Map(stacks, func(s addrs.StackRef) string { return s.Name })
-	c.Streams.Notice("This creates a second copy of %s, which CloudFormation manages. %s takes over the original instead.",
-		locate.Abridged(names), "`slipway migrate "+addrs.InCommand(stacks...)+"`")
-	return c.approve(ctx, p)
-}
-
-// wouldPassAsStateful reports whether a deploy has the default approval level, and would need no approval at the level stateful.
-func (c *change) wouldPassAsStateful(list []plan.StackView) bool {
-	level := c.cmd.Flag("require-approval")
-	if level == nil || level.Changed || c.settings.requireApproval != "" || c.checkSavedPlan != nil {
-		return false
-	}
-	return !plancheck.Reaches(approveStateful, plancheck.Unallowed(approveStateful, list, c.options.AllowChange)) && !planrisk.RevertsDrift(list)
 }

@@ -111,6 +111,8 @@ type change struct {
 	waitsShown []string
 	// checkSavedPlan, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
 	checkSavedPlan func([]plan.StackView) error
+	// consented has the losses that a saved plan has shown.
+	consented []plan.Consent
 	// watch is nil unless the change is a deploy of the watch command.
 	watch *watchloop.Loop
 }
@@ -211,19 +213,15 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	// Ask for approval if it is needed. A plan without changes needs none, but the run still starts, so that the stack outputs are resolved
 	// again. That is safe, because the run can't make changes that are not in the plan.
-	asked := true
-	if atRisk := c.statefulAtRisk(p.views); c.flags.keepsStateful != "" && len(atRisk) > 0 {
-		err = c.approveStateful(ctx, p, atRisk)
-	} else if duplicates := c.duplicatesToApprove(p.views); len(duplicates) > 0 {
-		err = c.approveDuplicates(ctx, p, duplicates)
-	} else if !c.flags.Yes && (plancheck.Reaches(c.flags.cdkCompat.RequireApproval, c.unallowed(p.views)) || planrisk.RevertsDrift(p.views)) {
-		err = c.approve(ctx, p)
-	} else {
-		asked = false
-	}
+	asked, err := c.askIfNeeded(ctx, p)
 	if err != nil {
 		return err
 	}
+	sub.Consented = c.consented
+	if asked && c.command == runlog.CommandDeploy {
+		sub.Consented = append(sub.Consented, planrisk.ConsentTo(p.views)...)
+	}
+
 	runID := p.runID
 	command := &resume.Command{Plane: c.plane, Assembly: c.asm, Stacks: c.stacks, Approved: p.views}
 	if !submitted {
@@ -278,6 +276,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	c.Streams.Allowed(c.allowed(p.views))
 	unallowed := c.unallowed(p.views)
 	switch { // show the changes that need approval
+	case !plancheck.Reaches(c.flags.cdkCompat.RequireApproval, unallowed):
 	case c.flags.cdkCompat.RequireApproval == approveBroadening && !c.Streams.Verbose:
 		c.Streams.Broadening(unallowed, c.flags.JSON)
 	case c.flags.cdkCompat.RequireApproval == approveDestructive:
@@ -299,8 +298,8 @@ func (c *change) approve(ctx context.Context, p planned) error {
 			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan %s: %s", reason, counts),
 			Next:     "Review the plan above, then repeat the command with --yes.",
 		}
-		if c.wouldPassAsStateful(p.views) {
-			d.Next = "In a pipeline, pass --require-approval stateful, which stops only if data is at risk. --yes would approve that too."
+		if refusal := planrisk.Refusal(planrisk.Unconsented(p.views)); refusal != nil {
+			d.Next += " That alone does not allow its loss of data. " + refusal[0].Next
 		}
 		if !c.flags.JSON {
 			return diag.Diagnostics{d}
@@ -316,6 +315,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 		}
 		return exitError{ExitFailed}
 	}
+	c.showLosses(p.views)
 	yes, err := c.ask(ctx, question, p)
 	if err != nil {
 		return err
@@ -347,7 +347,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	c.Streams.Working("Planning " + subject(c.stacks))
 	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, run.Submission{
 		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.Getenv), Transient: !c.saved,
-		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch",
+		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch", Consented: c.consented,
 	})
 	if err != nil {
 		return planned{}, err

@@ -16,10 +16,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// deploySaved deploys a plan file. The plan has already been reviewed, so the user is not asked.
+// deploySaved deploys a plan file. The plan has already been reviewed, so the user is not asked, and it is consent to the losses
+// that it shows.
 func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []string) (err error) {
 	if decided := decidedByPlan(inv.cmd, args); decided != "" {
 		return usage("--plan and "+decided+" exclude each other", "The saved plan decides what is deployed and how. Pass this to `slipway plan` instead.")
@@ -65,6 +67,7 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	c.options.Outline = true
 	c.options.SkipLiveReads = false
 	c.checkSavedPlan = func(now []plan.StackView) error { return inv.requests.CheckFresh(file, now) }
+	c.consented = planrisk.ConsentTo(file.Plan)
 	c.flags.Yes = true
 	return c.run(ctx)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 	rollouts "github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -42,6 +43,10 @@ func (site) MayWork(context.Context, *rollouts.Order, durable.Work) error { retu
 func (site) MayReach(context.Context, *rollouts.Order, string) error      { return nil }
 func (site) Keep(context.Context, *rollouts.Order) error                  { return nil }
 func (site) Release(string) error                                         { return nil }
+
+func (site) LossApprover(context.Context, *rollouts.Order, durable.Work, []addrs.StackRef) (durable.Approver, error) {
+	return durable.RolloutApprover, nil
+}
 
 func (s site) Start(ctx context.Context, name string, input []byte) error {
 	return s.p.call(writes, "rollouts.Start", name, storeFaults, func() error { return s.InProcess.Start(ctx, name, input) })

@@ -29,7 +29,11 @@ func RolloutKey(who, id string) string {
 // Grant holds what the admission policy currently allows a caller who has uploaded a command for a rollout (a staged deploy to several
 // environments). That caller is called the sender. A rollout runs long after the upload, so it checks the policy again before each action.
 // The methods return a denial as diag.Diagnostics.
-type Grant struct{ a uploadAdmission }
+type Grant struct {
+	// a has only the sender's rules, and approvers has the rules of everybody who may approve rollouts.
+	a         uploadAdmission
+	approvers []Rule
+}
 
 // Grant returns what the admission policy allows the principal who uploaded a command for a rollout (a staged deploy to several
 // environments). key is the S3 key of that upload. Grant fails if no rule of the policy matches the principal.
@@ -42,8 +46,9 @@ func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	if err != nil {
 		return nil, err
 	}
+	approvers := slices.DeleteFunc(slices.Clone(policy.Rules), func(r Rule) bool { return len(r.Principals) == 0 || !r.Lists(CommandApprove) })
 	policy.Rules = slices.DeleteFunc(policy.Rules, func(r Rule) bool { return !r.matchesCaller(p.who) })
-	g := &Grant{uploadAdmission{admitter: d, policy: policy, ref: execution.UploadRef{Key: key}, uploadKey: p}}
+	g := &Grant{uploadAdmission{admitter: d, policy: policy, ref: execution.UploadRef{Key: key}, uploadKey: p}, approvers}
 	if len(policy.Rules) == 0 {
 		return nil, g.denied("no rule of this control plane's policy is for " + p.who.String())
 	}
@@ -86,6 +91,21 @@ func (g *Grant) Stack(ask Ask) error {
 		return diag.Diagnostics{*no}
 	}
 	return nil
+}
+
+// HasApproval reports whether the rule that lets g's caller run ask.Command on ask.Stack has an approval.
+func (g *Grant) HasApproval(ask Ask) bool {
+	ask.Who = g.a.uploadKey.who
+	ask.Own = g.a.admitter.Account
+	return len(g.a.policy.Approvals(ask)) > 0
+}
+
+// HasApprover reports whether the admission policy lets anybody approve the rollouts of a stack.
+func (g *Grant) HasApprover(stack addrs.StackRef) bool {
+	ask := Ask{Stack: stack, Own: g.a.admitter.Account}
+	return slices.ContainsFunc(g.approvers, func(r Rule) bool {
+		return matches(r.Stacks, stack.Name) && r.allowsAccount(ask) && r.allowsRegion(ask)
+	})
 }
 
 // Origin checks that the admission policy lets g's caller send HTTP requests to an origin (a scheme and host, such as

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -95,6 +96,8 @@ type Submission struct {
 	ShowPlan bool `json:"showPlan,omitempty"`
 	// Unreviewed is that of run.Submission. It has no effect on an approval that the admission policy demands.
 	Unreviewed bool `json:"unreviewed,omitempty"`
+	// Consented is that of run.Submission. It does not replace an approval that a rule's `when` demands.
+	Consented []plan.Consent `json:"consented,omitempty"`
 	// Detach is true if the caller won't follow the run, so that its failure has to be announced.
 	Detach bool `json:"detach,omitempty"`
 	// Watch is true for a run of `slipway watch`, whose failure is not announced.

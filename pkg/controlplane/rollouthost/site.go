@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
@@ -11,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/alarms"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -36,6 +38,29 @@ func (s Site) MayWork(ctx context.Context, o *spec.Order, w durable.Work) error 
 		}
 	}
 	return err
+}
+
+// LossApprover implements durable.Site.
+func (s Site) LossApprover(ctx context.Context, o *spec.Order, w durable.Work, stacks []addrs.StackRef) (durable.Approver, error) {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return durable.Nobody, err
+	}
+
+	lacksApproval := func(stack addrs.StackRef) bool {
+		ask := admission.Ask{Command: w.Command, Stack: stack, Options: w.Options, Role: w.Targets[0].Role}
+		if !slices.ContainsFunc(w.Targets, func(t spec.Target) bool { return t.Place == stack }) {
+			ask.Command = runlog.CommandDestroy // The deploy prunes the stack.
+		}
+		return !grant.HasApproval(ask)
+	}
+	switch {
+	case !slices.ContainsFunc(stacks, lacksApproval):
+		return durable.RuleApprover, nil
+	case slices.ContainsFunc(o.Targets(), func(t spec.Target) bool { return !grant.HasApprover(t.Place) }):
+		return durable.Nobody, nil // A decision needs the permission for all stacks of the rollout.
+	}
+	return durable.RolloutApprover, nil
 }
 
 // Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.

@@ -179,8 +179,8 @@ func update(ctx context.Context, objects objectstore.Store, clk clock.Clock, run
 // maxWrites limits the attempts of one Update. Each conflict means that another stack of the run has been reviewed.
 const maxWrites = 100
 
-// IsDue reports whether an admission rule demands an approval for the plans of a stack and its nested stacks. An import always needs one.
-// The planner exempts a deploy that changes nothing, which these plans alone don't show.
+// IsDue reports whether an admission rule demands an approval for the plans of a stack and its nested stacks. An import always needs one,
+// and so does a loss without other consent. The planner exempts a deploy that changes nothing, which these plans alone don't show.
 func IsDue(rule request.Approval, views []plan.StackView) bool {
 	risks := planrisk.Of(views)
 	imports := slices.ContainsFunc(views, func(v plan.StackView) bool {
@@ -192,5 +192,8 @@ func IsDue(rule request.Approval, views []plan.StackView) bool {
 	if !rule.Destructive && !rule.Stateful && !rule.Broadening {
 		return !rule.Revert
 	}
-	return imports || (rule.Destructive && risks.MayDestroy()) || (rule.Stateful && risks.MayLoseData()) || (rule.Broadening && risks.MayBroaden())
+	if imports || len(planrisk.Unconsented(views)) > 0 {
+		return true
+	}
+	return (rule.Destructive && risks.MayDestroy()) || (rule.Stateful && risks.MayLoseData()) || (rule.Broadening && risks.MayBroaden())
 }

@@ -174,6 +174,7 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 	s.Detach = sub.Detach
 	s.Watch = sub.Watch
 	s.Unreviewed = sub.Unreviewed
+	s.Consented = sub.Consented
 
 	for _, stack := range stacks {
 		d := admission.Stack{ID: stack.ID}

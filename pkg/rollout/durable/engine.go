@@ -38,6 +38,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
@@ -73,6 +74,8 @@ type Engine struct {
 type Site interface {
 	// MayWork returns an error unless the rollout may start the deploy, destroy or plan that w describes.
 	MayWork(ctx context.Context, o *spec.Order, w Work) error
+	// LossApprover says who can agree to the losses that the deploy w has in some stacks, none of which is nested.
+	LossApprover(ctx context.Context, o *spec.Order, w Work, stacks []addrs.StackRef) (Approver, error)
 	// Request builds the request for the run that performs w.
 	Request(ctx context.Context, o *spec.Order, w Work, runID string) (request.Request, error)
 	// Alarms returns a function that reads CloudWatch alarms in the account and region of the stack "at".

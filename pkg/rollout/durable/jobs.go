@@ -26,6 +26,8 @@ type job struct {
 	work Work
 	// approved is the approved plan that the run must follow, or nil.
 	approved *stepPlan
+	// reviewed is the plan by which a job without an approved plan was judged, or nil.
+	reviewed *stepPlan
 	// preview is true for a plan that is shown to approvers.
 	preview bool
 	// prunes is true for the repetition of a deploy that makes its prunes.

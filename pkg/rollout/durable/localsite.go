@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
@@ -91,6 +92,11 @@ func (s LocalSite) Alarms(_ context.Context, o *spec.Order, at spec.Target) (spe
 		return nil, diag.Errorf("alarms can't be read", "this program has no client for CloudWatch").WithCode("unsupported_in_mode")
 	}
 	return s.CloudWatch(actingFor(o, at)), nil
+}
+
+// LossApprover implements Site. Without a control plane, everybody who has the credentials may approve a rollout.
+func (LocalSite) LossApprover(context.Context, *spec.Order, Work, []addrs.StackRef) (Approver, error) {
+	return RolloutApprover, nil
 }
 
 // MayReach implements Site.

@@ -26,6 +26,9 @@ import (
 // planConcurrency is the maximum number of plans that are computed concurrently for an approval request.
 const planConcurrency = 10
 
+// changesUnknown is the summary of a plan that has failed.
+const changesUnknown = "the changes are not known"
+
 func planKey(position []int, environment string) string { return fmt.Sprint(position, environment) }
 
 // planOf returns the plan with the given key, or nil if there is none.
@@ -42,7 +45,7 @@ type preview struct {
 	job
 	step rollout.Data
 	own  []spec.Target
-	// once is true if the plan is not repeated to tell its errors from its warnings.
+	// once is true if the plan is not repeated to tell its errors from its warnings, unless somebody would be asked about its losses.
 	once bool
 }
 
@@ -143,8 +146,17 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 	var jobs []job
 	for _, p := range previews {
 		done := t.progress(p.key)
-		if done.Failure != nil || p.once {
+		if done.Failure != nil || !p.work.Options.Lenient {
 			continue
+		}
+		if p.once {
+			views, err := t.Runs.PlanViews(ctx, done.Run)
+			if err != nil {
+				return nil, err
+			}
+			if len(planrisk.Unconsented(views)) == 0 {
+				continue
+			}
 		}
 		h, err := t.header(ctx, done.Run)
 		if err != nil {
@@ -209,7 +221,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	}
 	for _, p := range previews {
 		done := t.progress(p.key)
-		made := stepPlan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
+		made := stepPlan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States, MarksLosses: true}
 		made.Stacks = stackRefsOf(p.own)
 		made.Roles = t.rolesToAdvise(p.own)
 		if made.Blocked, err = t.refusalOf(ctx, t.begun(strictKey(p.key))); err != nil {
@@ -238,7 +250,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 		}
 	}
 	if p.Failure != nil {
-		shown.Summary = "the changes are not known"
+		shown.Summary = changesUnknown
 		shown.Error = p.Failure.Message
 		return shown, nil
 	}

@@ -27,7 +27,7 @@ func (t *turn) postponePrune(j *job) {
 	j.work.Options.Group.PruneLater = true
 	later := pendingPrune{
 		Stage: t.summary.Step.Position[0], Environment: j.work.Environment(), Options: collections.Omit(j.work.StepOptions, "moves", "recreateVia"),
-		Services: collections.Map(j.work.Targets, func(target spec.Target) string { return target.Service }),
+		Services: collections.Map(j.work.Targets, func(target spec.Target) string { return target.Service }), Reviewed: j.reviewed,
 	}
 	if j.approved != nil {
 		later.Approved = new(*j.approved)
@@ -68,6 +68,9 @@ func (t *turn) prune(ctx context.Context, p pendingPrune) error {
 		return err
 	}
 	j.work.Options.OnDrift = ""
+	if p.Approved == nil {
+		j.reviewed = cmp.Or(p.Reviewed, t.planInEvents(p, targets))
+	}
 	if t.begun(j.key) == nil {
 		groups, err := stackgroup.Index{Objects: t.Runs.Objects, States: t.states()}.Read(ctx)
 		departed := slices.DeleteFunc(groups[j.work.Options.Group.Name].Stacks, func(e stackgroup.Entry) bool {

@@ -137,6 +137,8 @@ type stepPlan struct {
 	Blocked *spec.Failure `json:"blocked,omitempty"`
 	// Judged is true once the step has named the data that this plan puts at risk, and has compared the plan with its approval level.
 	Judged bool `json:"judged,omitempty"`
+	// MarksLosses is false for a plan of release 0.11.0 or earlier, whose step did not ask about a loss.
+	MarksLosses bool `json:"marksLosses,omitempty"`
 	// Stacks are the step's stacks.
 	Stacks []addrs.StackRef `json:"stacks"`
 	// Roles has the role of each account that an advised command has to name.
@@ -164,6 +166,8 @@ type pendingPrune struct {
 	Services    []string       `json:"services"`
 	Options     map[string]any `json:"options"`
 	Approved    *stepPlan      `json:"approved,omitempty"`
+	// Reviewed is the plan of a step that is not bound to it. Release 0.11.0 did not store it.
+	Reviewed *stepPlan `json:"reviewed,omitempty"`
 }
 
 // replayHead is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is

@@ -12,12 +12,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Each deploy and destroy of a step is reviewed before its run is submitted. The review takes the plan that an approver has seen, or else
-// makes the step's own plan. It names the data at risk, and requests an approval if a plan that nobody has seen reaches the step's level.
+// makes the step's own plan. It names the data at risk, and requests an approval if a plan that nobody has seen reaches the step's level
+// or has a loss (consent.go).
 //
-// A job with a level is bound to its plan, even if that needed no approval. A job without a level is not, so the review never stops it.
+// A job with a level is bound to its plan, even if that needed no approval. A job without a level is bound only if an approver has seen it.
 // The review is part of the call that runs the jobs. It adds no call to the replay log, and so works with the program of every release.
 
 // namesPerWarning keeps a warning about data at risk within the length of an event.
@@ -43,8 +45,12 @@ func (t *turn) review(ctx context.Context, jobs []job) error {
 		return err
 	}
 	for i, j := range jobs {
-		if p := t.reviewedPlan(j); p != nil && p.Failure == nil && j.work.Level != "" {
+		switch p := t.reviewedPlan(j); {
+		case p == nil:
+		case p.Failure == nil && (j.work.Level != "" || p.Reply != ""):
 			jobs[i].approved = new(*p)
+		default:
+			jobs[i].reviewed = new(*p)
 		}
 	}
 	return nil
@@ -57,23 +63,23 @@ func (t *turn) reviewUnstarted(ctx context.Context, jobs []job) error {
 	if err := t.makeOwnPlans(ctx, jobs); err != nil {
 		return err
 	}
-	var reached []string
+	environments := map[question][]string{}
 	for _, j := range jobs {
 		asks, err := t.judge(ctx, j)
 		if failed, ok := errors.AsType[*spec.Failure](err); ok {
 			t.fail(j, failed)
 		} else if err != nil {
 			return err
-		} else if asks {
-			reached = append(reached, j.work.Environment())
+		} else if asks != noQuestion {
+			environments[asks] = append(environments[asks], j.work.Environment())
 		}
 	}
-	if len(reached) == 0 {
+	if len(environments) == 0 {
 		return nil
 	}
 	request := t.currentStep()
 	request.Reply = fmt.Sprint(stepReply, len(t.j.Events))
-	request.Reason = fmt.Sprintf("The %s in %s reaches the level %s.", jobs[0].work.Command, strings.Join(reached, ", "), jobs[0].work.Level)
+	request.Reason = reasonOf(jobs[0].work, environments)
 	request.Resource = "organizations/" + t.order.Organization + "/rollouts/" + t.order.PublicID()
 	for _, i := range request.Position {
 		request.Resource += fmt.Sprint("/steps/", i)
@@ -86,6 +92,27 @@ func (t *turn) reviewUnstarted(ctx context.Context, jobs []job) error {
 	}
 	t.requestApproval(request)
 	return t.awaitStepApproval(ctx)
+}
+
+// question is the reason why a job needs an approval.
+type question int
+
+const (
+	noQuestion question = iota
+	aboutLevel
+	aboutLoss
+)
+
+// reasonOf tells the approver why a step waits in each of some environments.
+func reasonOf(w Work, environments map[question][]string) string {
+	var sentences []string
+	if names := environments[aboutLevel]; len(names) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The %s in %s reaches the level %s.", w.Command, strings.Join(names, ", "), w.Level))
+	}
+	if names := environments[aboutLoss]; len(names) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The %s in %s would lose data.", w.Command, strings.Join(names, ", ")))
+	}
+	return strings.Join(sentences, " ")
 }
 
 // currentStep returns the step in progress. It has an empty position if a driver makes its call outside a step.
@@ -123,13 +150,13 @@ func (t *turn) ownPreview(j job) preview {
 		key += fmt.Sprint("\n", len(t.j.Entries))
 	}
 	w = w.Preview()
-	if w.Level != "" {
-		// Nobody is asked to approve what would be refused, and the plan records its input values for the run that is bound to it.
-		w.Options.Lenient = false
-		w.Options.Outline = true
-	}
+	w.Options.Lenient = w.Level == ""  // Nobody is asked to approve what would be refused.
+	w.Options.Outline = mayAsk(j.work) // The plan records its input values for the run that is bound to it.
 	return preview{job: job{key: key, work: w, preview: true}, step: at, own: w.Targets, once: true}
 }
+
+// mayAsk reports whether a step's own plan can lead to an approval request.
+func mayAsk(w Work) bool { return w.Level != "" || w.Command == runlog.CommandDeploy }
 
 // makeOwnPlans plans the jobs that no approval covers, unless they have a plan that still holds.
 func (t *turn) makeOwnPlans(ctx context.Context, jobs []job) error {
@@ -165,7 +192,7 @@ func (t *turn) makeOwnPlans(ctx context.Context, jobs []job) error {
 // isOutdated reports whether an older rollout has changed a job's stacks since a plan that no approver has seen. The job is then planned
 // and judged again, because a newer rollout waits for an older one instead of failing.
 func (t *turn) isOutdated(ctx context.Context, j job, made *stepPlan) (bool, error) {
-	if j.work.Level == "" || made.Reply != "" || made.Failure != nil {
+	if !mayAsk(j.work) || made.Reply != "" || made.Failure != nil {
 		return false, nil
 	}
 	if _, err := t.startingStates(ctx, j); err != nil { // If the rollout is stale, the job fails with any plan.
@@ -176,36 +203,43 @@ func (t *turn) isOutdated(ctx context.Context, j job, made *stepPlan) (bool, err
 	return err != nil, unlessFailure(err)
 }
 
-// judge names the data that a job's plan puts at risk, and reports whether the job needs an approval. It judges each plan once. The error is
-// a *spec.Failure if the job must not run.
-func (t *turn) judge(ctx context.Context, j job) (asks bool, _ error) {
+// judge names the data that a job's plan puts at risk, and says why the job needs an approval, if it does. It judges each plan once. The
+// error is a *spec.Failure if the job must not run.
+func (t *turn) judge(ctx context.Context, j job) (question, error) {
 	p := t.reviewedPlan(j)
 	w := j.work
 	if p.Failure != nil && w.Level != "" {
-		return false, p.Failure
+		return noQuestion, p.Failure
 	}
 	if p.Judged {
-		return false, nil
+		return noQuestion, nil
 	}
 	p.Judged = true
 	if p.Failure != nil {
 		t.j.Code = "" // The code belongs to the failure of the plan, which does not fail the step.
 		t.warn("it is not known whether the %s in %s puts data at risk, because its plan has failed", w.Command, w.Environment())
-		return false, nil
+		return noQuestion, nil
 	}
 	shown, err := t.show(ctx, *p)
 	if err != nil {
-		return false, err
+		return noQuestion, err
 	}
 	for clauses := range slices.Chunk(plancheck.DataAtRisk(shown.Stacks), namesPerWarning) {
 		t.warn("the %s in %s puts data at risk: %s", w.Command, w.Environment(), strings.Join(clauses, ", "))
 	}
 	t.listAllowed(w, shown.Stacks)
-	if w.Level == "" || p.Reply != "" || !plancheck.Reaches(w.Level, plancheck.Unallowed(w.Level, shown.Stacks, w.Options.AllowChange)) {
-		return false, nil
+	if p.Reply != "" {
+		return noQuestion, nil
+	}
+
+	asks := aboutLevel
+	if w.Level == "" || !plancheck.Reaches(w.Level, plancheck.Unallowed(w.Level, shown.Stacks, w.Options.AllowChange)) {
+		if asks, err = t.judgeLosses(ctx, w, *p, shown.Stacks); asks == noQuestion {
+			return noQuestion, err
+		}
 	}
 	_, err = t.startingStates(ctx, j) // A stale rollout fails without asking.
-	return true, err
+	return asks, err
 }
 
 // awaitStepApproval returns nil once the open approval request of a step has been approved, and a *spec.Failure if it never will be.

@@ -131,6 +131,9 @@ func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observe
 		return runlog.Header{}, err
 	}
 	req.Moves.Prepared = prepared
+	if req.Consented, err = t.consentOf(ctx, j); err != nil {
+		return runlog.Header{}, err
+	}
 	if req.Audit != nil && j.work.Changes() {
 		if req.Audit.Reviews, err = t.approvalsOf(ctx, j); err != nil {
 			return runlog.Header{}, err

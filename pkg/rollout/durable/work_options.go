@@ -176,6 +176,10 @@ var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 // flags. For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that
 // defines the rollout's steps to follow the advice.
 func stepAdvice(next string) (advice string, changesFlow bool) {
+	if consentFlags().MatchString(next) {
+		return consentFlags().ReplaceAllStringFunc(next, consentOption), true
+	}
+
 	options := option.StepNames()
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/callbacktest"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -119,7 +120,11 @@ func (w *world) RoundTrip(req *http.Request) (*http.Response, error) {
 	return w.receiver.RoundTrip(req)
 }
 
-func (*world) HolderAlive(context.Context, string) bool            { return true }
+func (*world) HolderAlive(context.Context, string) bool { return true }
+func (*world) LossApprover(context.Context, *spec.Order, Work, []addrs.StackRef) (Approver, error) {
+	return RolloutApprover, nil
+}
+
 func (*world) MayReach(context.Context, *spec.Order, string) error { return nil }
 func (*world) Release(string) error                                { return nil }
 
