@@ -77,6 +77,8 @@ type SidecarExtensions struct {
 	Stale Field[map[string]Stale] `key:"stale"`
 	// RefusedDeletes lists the deletes that have failed because their resource was in use.
 	RefusedDeletes Field[[]RefusedDelete] `key:"refusedDeletes"`
+	// ConsentedDeletes lists the deletes that a deploy had consent for, and has postponed or failed to do.
+	ConsentedDeletes Field[[]ConsentedDelete] `key:"consentedDeletes"`
 	// ReportedOrphans lists the orphans of which a successful deploy has warned. Later plans don't warn of them again.
 	ReportedOrphans Field[[]string] `key:"reportedOrphans"`
 	// Reuses has the reuses of each run, as a map[string][]workingstate.OrphanDecision.
@@ -147,6 +149,14 @@ type Stale struct {
 	Names []string `json:"names"`
 	// RunID is the run that has found it stale. It is empty until the state is saved.
 	RunID string `json:"runId,omitempty"`
+}
+
+// ConsentedDelete names a resource whose delete needs no new consent.
+type ConsentedDelete struct {
+	LogicalID  string `json:"logicalId"`
+	PhysicalID string `json:"physicalId"`
+	// Removed is true if the resource has left the template, and false for the old resource of a replacement.
+	Removed bool `json:"removed,omitempty"`
 }
 
 // RefusedDelete names a resource that was in use when a run tried to delete it.

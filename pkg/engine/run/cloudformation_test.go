@@ -43,7 +43,7 @@ func TestAFirstDeployLooksForTheStackInCloudFormation(t *testing.T) {
 	}{
 		"it has no such stack":          {},
 		"its stack was never created":   {cloudFormation: cloudFormation{stacks: map[string]string{"App": "ROLLBACK_COMPLETE"}}},
-		"it has the stack":              {cloudFormation: cloudFormation{stacks: map[string]string{"App": exists}}, advice: "`slipway migrate " + account + "/" + region + "/App`"},
+		"it has the stack":              {cloudFormation{stacks: map[string]string{"App": exists}}, false, true, "`slipway migrate " + account + "/" + region + "/App`"},
 		"the check is denied":           {cloudFormation: cloudFormation{err: denied}, advice: "Allow cloudformation:DescribeStacks"},
 		"exported":                      {cloudFormation{stacks: map[string]string{id: exists}}, true, true, "migrate " + account + "/" + region + "/App --cfn-stack-name Other`"},
 		"exported, the check is denied": {cloudFormation{err: denied}, true, true, "allow cloudformation:DescribeStacks"},

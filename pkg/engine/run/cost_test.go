@@ -27,12 +27,14 @@ func TestWhatRunsCostAControlPlane(t *testing.T) {
 		nested := func(version string, bad int) app {
 			return app{command: runlog.CommandDeploy, stacks: []appStack{w.levels(version, bad)}}
 		}
+		slow := only(after())
+		slow.options = allowingLossOf("App/Gone")
 		w.cloud.script("create New", script{takes: 10 * time.Minute})
 		for _, c := range []struct {
 			name string
 			app  app
 		}{
-			{"a first deploy", only(before())}, {"no change", only(before())}, {"a slow change", only(after())}, {"a destroy", destroyed(only(nil))},
+			{"a first deploy", only(before())}, {"no change", only(before())}, {"a slow change", slow}, {"a destroy", destroyed(only(nil))},
 			{"nested stacks", nested("1", 0)}, {"a failure around them", nested("2", 1)}, {"a change of them", nested("2", 0)},
 			{"three stacks", chain()},
 		} {

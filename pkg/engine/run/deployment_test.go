@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -22,6 +23,8 @@ type app struct {
 	stacks  []appStack
 	options request.Options
 	planRun string
+	// consented is that of the request.
+	consented []plan.Consent
 }
 
 type appStack struct {
@@ -41,7 +44,7 @@ func (w *world) submitApp(a app) *machine {
 	w.Helper()
 	req := request.Request{
 		Version: request.Version, RunID: w.newRunID(), Command: a.command, Of: a.of,
-		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now()},
+		Submitted: request.Submitted{Caller: caller, Region: region, CreatedAt: w.clk.Now(), Consented: a.consented},
 		Options:   a.options, PlanRun: a.planRun,
 	}
 	known := map[string]bool{}

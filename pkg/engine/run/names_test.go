@@ -86,7 +86,7 @@ func TestANameThatTheDeploymentFreesIsNotTaken(t *testing.T) {
 	w.succeeded(w.deployAll(appStack{name: "App", template: resources(object{"Logs": namedBucket("Delete")})}))
 	other := appStack{name: "Other", template: resources(object{"Moved": namedBucket("Delete")})}
 	w.failed(w.deployAll(other), says("the name logs is taken"))
-	w.succeeded(w.deployAll(appStack{name: "App", template: resources(object{"A": topic(object{})})}, other))
+	w.succeeded(w.deployApp(allowingLossOf("App/Logs"), appStack{name: "App", template: resources(object{"A": topic(object{})})}, other))
 }
 
 func TestTwoDeploysCantImportOneResource(t *testing.T) {

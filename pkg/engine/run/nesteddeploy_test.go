@@ -134,7 +134,7 @@ func TestANestedStackHasMacrosAConditionAndADeletionPolicy(t *testing.T) {
 		}
 		w.succeeded(w.deployAll(parent("no")), calls("create Own"))
 		w.succeeded(w.deployAll(parent("yes")), calls("create Q"))
-		w.succeeded(w.deployAll(parent("no")), recorded("Own"), lives(left))
+		w.succeeded(w.deployApp(allowingLossOf("App~Kid/Q"), parent("no")), recorded("Own"), lives(left))
 		w.clean()
 	}
 }

@@ -217,7 +217,7 @@ func TestADeployIsBoundToThePlanThatWasShown(t *testing.T) {
 			if meanwhile {
 				w.deploy(resources(object{"Same": topic(object{"DisplayName": "other"})}))
 			}
-			m := w.submit(order{template: after(), change: func(r *request.Request) {
+			m := w.submit(order{template: after(), options: allowingLossOf("App/Gone"), change: func(r *request.Request) {
 				r.PlanRun = planned.runID
 				r.Stacks[0].TemplateKey = w.request(planned.runID).Stacks[0].TemplateKey
 			}})

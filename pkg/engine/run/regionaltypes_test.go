@@ -53,7 +53,7 @@ func TestOnlyATypeThatIsNewToItsStackIsLookedUp(t *testing.T) {
 	}})))
 	equal(t, int32(1), registry.requests.Swap(0), "a new type takes %d requests")
 
-	w.succeeded(w.deployResources(object{"A": queue(object{"DelaySeconds": 1}), "C": queue(object{})}, queuesByCloudControl))
+	w.succeeded(w.deployResources(object{"A": queue(object{"DelaySeconds": 1}), "B": queue(object{}), "C": queue(object{})}, queuesByCloudControl))
 	equal(t, int32(0), registry.requests.Load(), "a deployed type takes %d requests")
 }
 

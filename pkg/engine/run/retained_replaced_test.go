@@ -98,6 +98,7 @@ func TestANestedStackReleasesItsStoreInTheCleanupOfItsParent(t *testing.T) {
 		kid, nested := w.nesting(one("Store", retainedStore(version)), nil, nil)
 		return appStack{name: "App", nested: nested, template: resources(object{"Kid": kid, "Service": with(showing(version), object{"DependsOn": "Kid"})})}
 	}
+	consent := allowingLossOf("App~Kid/Store")
 	deployed := func(t *testing.T) (*world, string) {
 		w := newWorld(t)
 		w.strays = true
@@ -107,7 +108,7 @@ func TestANestedStackReleasesItsStoreInTheCleanupOfItsParent(t *testing.T) {
 
 	t.Run("the parent succeeds", func(t *testing.T) {
 		w, original := deployed(t)
-		h := w.succeeded(w.deployAll(app(w, "two")))
+		h := w.succeeded(w.deployApp(consent, app(w, "two")))
 
 		runs := must(w.log.ListRuns(w.Context(), runlog.Filter{Root: h.RunID}))(w)
 		if !slices.ContainsFunc(runs, func(r runlog.Header) bool { return told(w.header(r.RunID), original+" "+released) }) {
@@ -117,12 +118,13 @@ func TestANestedStackReleasesItsStoreInTheCleanupOfItsParent(t *testing.T) {
 
 	t.Run("the parent is cancelled", func(t *testing.T) {
 		w, original := deployed(t)
-		m := w.submit(order{template: app(w, "two").template, change: func(req *request.Request) { req.Stacks[0].Nested = app(w, "two").nested }})
+		next := app(w, "two")
+		m := w.submit(order{template: next.template, options: consent, change: func(req *request.Request) { req.Stacks[0].Nested = next.nested }})
 		w.cloud.script("update Service", script{before: func() { w.cancel(m.runID) }})
 		w.cut(w.finish(m))
 
 		w.cloud.script("update Service", script{})
-		w.succeeded(w.deployAll(app(w, "one")), lives(3))
+		w.succeeded(w.deployApp(consent, app(w, "one")), lives(3))
 
 		same(w, "the store", original, w.storeOf("App~Kid"))
 	})

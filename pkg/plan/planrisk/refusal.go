@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // maxNamed limits how many losses a refusal names, and how many values its advice has before they are merged.
@@ -73,12 +72,22 @@ func ValuesFor(losses []StackLoss) []string {
 		return values
 	}
 
-	byStack := map[addrs.StackRef][]string{}
-	for _, l := range losses {
-		byStack[l.Stack] = append(byStack[l.Stack], l.AllowChange)
+	// The value for a resource without a construct path begins with the stack's name, and not with that of its Stage.
+	groupOf := func(l StackLoss) string {
+		first, _, _ := strings.Cut(l.AllowChange, "/")
+		return l.Stack.String() + " " + first
 	}
+	groups := map[string][]string{}
+	for _, l := range losses {
+		groups[groupOf(l)] = append(groups[groupOf(l)], l.AllowChange)
+	}
+
 	return distinct(collections.Map(losses, func(l StackLoss) string {
-		merged := commonConstruct(byStack[l.Stack]) + "/**"
+		group := groups[groupOf(l)]
+		if len(group) == 1 {
+			return l.AllowChange
+		}
+		merged := commonConstruct(group) + "/**"
 		if _, covers := l.AllowedBy(allowchange.Valid([]string{merged}).For(allowchange.Stateful)); covers {
 			return merged
 		}

@@ -107,6 +107,7 @@ type describer struct {
 	// byID has the changes by logical ID. The change of a leftover is there only if its logical ID has no other.
 	byID          map[string]diff.Change
 	risks         map[[2]string]planrisk.DataRisk
+	losses        []plan.Loss
 	changesAccess map[string]bool
 	broadened     map[string][]diff.Broadening
 	// renewed has the new versions and deployments that take the place of one with the same path.
@@ -122,7 +123,7 @@ func newDescriber(v plan.StackView, o Options) describer {
 		Options: o, stack: plan.StackOf(v), nested: v.Nested != nil, preview: v.Preview != "",
 		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
 		renewed: map[string]bool{}, destroy: v.Command == string(runlog.CommandDestroy), broadened: map[string][]diff.Broadening{},
-		securityGroups: v.SecurityGroups,
+		securityGroups: v.SecurityGroups, losses: v.Losses,
 	}
 	for _, b := range v.Broadened {
 		d.broadened[b.LogicalID] = append(d.broadened[b.LogicalID], b)
@@ -209,6 +210,9 @@ func (d describer) resource(c diff.Change) Resource {
 		} else if source := planrisk.RestoredFrom(c); d.NoValues && source != "" {
 			r.Risk = strings.Replace(r.Risk, " from "+source, " from a backup", 1)
 		}
+		if d.needsConsent(c) {
+			r.Risk += " This loss needs consent."
+		}
 	}
 	if c.Action != diff.ActionCreate || d.NewProperties {
 		r.Properties = d.properties(d.withRenewals(c))
@@ -221,6 +225,15 @@ func (d describer) resource(c diff.Change) Resource {
 	slices.SortStableFunc(r.Properties, func(a, b Property) int { return cmp.Compare(min(len(b.Effect), 1), min(len(a.Effect), 1)) })
 	r.Notes = d.notes(c)
 	return r
+}
+
+// needsConsent reports whether a change has a loss that nobody has agreed to. An old resource shares its logical ID with the current one.
+func (d describer) needsConsent(c diff.Change) bool {
+	return slices.ContainsFunc(d.losses, func(loss plan.Loss) bool {
+		_, isOfOld := d.risks[[2]string{loss.LogicalID, loss.PhysicalID}]
+		isOfChange := loss.PhysicalID == c.Leftover || (c.Leftover == "" && !isOfOld)
+		return loss.LogicalID == c.LogicalID && isOfChange && !loss.Allowed
+	})
 }
 
 // Properties returns the changed properties of each change of a stack, by logical ID.

@@ -40,6 +40,9 @@ var (
 	mayDelete = Effect{Deletes, "may delete data in"}
 )
 
+// IsGuess reports whether an effect is only assumed, because the other resource is given to a handler that we don't know.
+func (e Effect) IsGuess() bool { return e == mayDelete }
+
 // passive has the keys below which a resource only reads, shows, matches or passes on what it names. A function needs a policy to use the
 // value of a variable, and that policy counts.
 var passive = strings.Fields(`AssumeRolePolicyDocument BodyS3Location Code Condition Content DashboardBody DefinitionS3Location Description

@@ -12,6 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -171,6 +173,11 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 		failed.Message = "nested stack " + h.Stack.Name + ": " + f.Summary
 		if f.Detail != "" {
 			failed.Message += ": " + f.Detail
+		}
+	}
+	for _, d := range h.Diagnostics {
+		if d.Severity == diag.Error && d.Code == codes.DataLoss { // The plan of the deployment could not give this advice.
+			failed.Message += ". " + d.Next
 		}
 	}
 	if in.Creates() && h.StateETag == "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -30,6 +31,9 @@ type Deployment struct {
 	Turns [][]addrs.StackRef
 	// Drift is the report of --on-drift, or nil. It has live values, so it is only for the caller.
 	Drift *tasks.DriftReport
+
+	// accepted is request.Planned.Accepted for the runs of all stacks.
+	accepted []plan.Consent
 }
 
 // DemandsApproval reports whether an admission rule may ask for the approval of a request.
@@ -38,10 +42,11 @@ func DemandsApproval(req request.Request) bool {
 	return slices.ContainsFunc(req.Stacks, demands) || slices.ContainsFunc(req.Moves.Sources, demands)
 }
 
-// finish judges the assets and the readers of the final stacks, and orders their runs. asked is the request before the planning.
+// finish judges the assets, the losses and the readers of the final stacks, and orders their runs. asked is the request before the planning.
 func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deployment, error) {
 	if !d.diags.HasErrors() {
-		if err := d.judge(ctx, ofAssets); err != nil {
+		d.markLosses()
+		if err := d.judge(ctx, ofAssets, ofLosses); err != nil {
 			return nil, err
 		}
 	}
@@ -57,6 +62,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 	var both errgroup.Group // In a destroy, both functions read the state of every stack in the bucket.
 	if valid && !isPlanRun && !asked.Options.AssetsOnly {
 		result.Request.Slots = d.req.Slots
+		result.accepted = acceptedIn(d.plans)
 		both.Go(func() error { return d.orderRuns(ctx, result) })
 	}
 	if valid || isPlanRun {
@@ -112,6 +118,7 @@ func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request,
 	own.Forecast = p.Forecast
 	if isDeploy {
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
+		own.Accepted = d.accepted
 	}
 	_, own.DeferCleanup = d.Cleanups[s.ID()]
 	return own, unchanged

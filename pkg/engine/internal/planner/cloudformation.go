@@ -41,13 +41,8 @@ func (d *deployment) findTwins(ctx context.Context) error {
 		if !p.isNew {
 			continue
 		}
-		// The plan run has warned of stacks with the same name. Only the refusal of an exported stack is checked again.
-		byName := !req.Options.NoCloudFormation && req.PlanRun == ""
-		if asksIfStateful(s) {
-			byName = true // The admission rule asks about a duplicate, whatever the caller has seen or chosen.
-		}
 		group.Go(func() (err error) {
-			if p.twin, err = d.findTwin(s.Acting(ctx, req.RunID), s, byName); err != nil {
+			if p.twin, err = d.findTwin(s.Acting(ctx, req.RunID), s); err != nil {
 				return err
 			}
 			p.View.Duplicate = p.twin.sameName && !req.Options.Group.Preview
@@ -72,15 +67,14 @@ func (d *deployment) judgeNewStacks(ctx context.Context) error {
 	return nil
 }
 
-// findTwin looks for the stack to which s was exported. If byName is true, it also looks for a stack with the name of s.
-func (planner Planner) findTwin(ctx context.Context, s request.Stack, byName bool) (t twin, _ error) {
+// findTwin looks for the stack to which s was exported, and for a stack with the name of s.
+func (planner Planner) findTwin(ctx context.Context, s request.Stack) (twin, error) {
 	files := planner.States.Of(s.State())
 	service := planner.CloudFormation.CloudFormation(ctx, nil)
-	if byName {
-		ctx = files.SnapshotExported(ctx)
-		existing, err := service.Stack(ctx, s.Name)
-		t = twin{sameName: existing != nil && !existing.Empty(), nameErr: err}
-	}
+	ctx = files.SnapshotExported(ctx)
+	namesake, err := service.Stack(ctx, s.Name)
+	t := twin{sameName: namesake != nil && !namesake.Empty(), nameErr: err}
+
 	exported, err := files.ExportedTo(ctx)
 	if err != nil {
 		refused, err := runstore.AsDiagnostics(err)

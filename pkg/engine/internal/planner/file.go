@@ -96,6 +96,8 @@ type File struct {
 	Yielding map[string][]string `json:"yielding,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.
 	InUse map[string][]string `json:"inUse,omitempty"`
+	// ConsentedDeletes are the deletes that lose data, and that the run has consent for. The sidecar keeps those that the run leaves undone.
+	ConsentedDeletes []state.ConsentedDelete `json:"consentedDeletes,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and
 	// cross-stack reads from before this run.
 	Held   []plan.Operation `json:"held,omitempty"`

@@ -24,12 +24,11 @@ type suggestion struct {
 	evidence appmoves.Evidence
 }
 
-// suggestMoves warns of each construct that seems to have been renamed or moved. Like CloudFormation, the plan still deletes the old
-// resources and creates new ones. The warnings have only names and types, because properties may contain secrets.
-func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
+// suggestions returns the resources that seem to have been renamed or moved, and the constructs that they form.
+func (d *deployment) suggestions() ([]suggestion, []moves.Construct) {
 	all := withNested(d.plans)
 	if !slices.ContainsFunc(all, func(p *Stack) bool { return len(p.removed) > 0 }) {
-		return nil
+		return nil, nil
 	}
 	removed, added, quiet := pairingCandidates(all, appmoves.StagesOf(d.req.Moves.App))
 	movedBack := d.older.sources()
@@ -46,10 +45,33 @@ func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
 			spans = append(spans, moves.Span{From: s.from.Address, To: s.to.Address})
 		}
 	}
-	constructs := moves.Constructs(spans)
+	return list, moves.Constructs(spans)
+}
+
+// mainOf returns the suggestion for the most important resource of a construct.
+func mainOf(c moves.Construct, list []suggestion) suggestion {
+	return list[c.Members[max(slices.IndexFunc(c.Members, func(i int) bool { return list[i].from.Stateful }), 0)]]
+}
+
+// probableRenames returns the command that keeps each removed resource which seems to have been renamed or moved.
+func (d *deployment) probableRenames() map[placedResource]string {
+	commands := map[placedResource]string{}
+	list, constructs := d.suggestions()
+	for _, c := range constructs {
+		for _, i := range c.Members {
+			from := list[i].from
+			commands[placedResource{from.Account, from.Region, from.String()}] = mainOf(c, list).command(c, d.req.App)
+		}
+	}
+	return commands
+}
+
+// suggestMoves warns of each construct that seems to have been renamed or moved. Like CloudFormation, the plan still deletes the old
+// resources and creates new ones. The warnings have only names and types, because properties may contain secrets.
+func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
+	list, constructs := d.suggestions()
 	for _, c := range constructs[:min(len(constructs), maxSuggestions)] {
-		main := c.Members[max(slices.IndexFunc(c.Members, func(i int) bool { return list[i].from.Stateful }), 0)]
-		diags = append(diags, list[main].warning(c, d.req.App))
+		diags = append(diags, mainOf(c, list).warning(c, d.req.App))
 	}
 	if more := len(constructs) - maxSuggestions; more > 0 {
 		diags = append(diags, diag.Diagnostic{
@@ -147,6 +169,14 @@ func (s suggestion) stacksToSelect(app []addrs.StackRef) (here []addrs.StackRef)
 	return here
 }
 
+// command returns the command that records the move of a construct. The suggestion is that of its most important resource.
+func (s suggestion) command(c moves.Construct, app []addrs.StackRef) string {
+	if s.evidence == appmoves.Likely { // A refactor records such a pair only if it is named.
+		return "slipway refactor --write --move " + texts.JoinNonEmpty(" ", c.Flag(), addrs.InCommand(s.stacksToSelect(app)...))
+	}
+	return "slipway refactor --write"
+}
+
 // warning returns the warning for a construct. The suggestion is that of its most important resource.
 func (s suggestion) warning(c moves.Construct, app []addrs.StackRef) diag.Diagnostic {
 	from := s.from.LogicalID
@@ -154,10 +184,7 @@ func (s suggestion) warning(c moves.Construct, app []addrs.StackRef) diag.Diagno
 	if from == to { // A message shows this logical ID as the target's path, so the source needs other words.
 		from = "the resource with the same logical ID"
 	}
-	command := "`slipway refactor --write`"
-	if s.evidence == appmoves.Likely { // A refactor records such a pair only if it is named.
-		command = "`slipway refactor --write --move " + texts.JoinNonEmpty(" ", c.Flag(), addrs.InCommand(s.stacksToSelect(app)...)) + "`"
-	}
+	command := "`" + s.command(c, app) + "`"
 	d := diag.Diagnostic{Severity: diag.Warning, Stack: s.to.Stack, LogicalID: to}
 	if s.withinStack() {
 		both := "both are " + s.to.Type

@@ -379,7 +379,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	if after != nil {
 		assumeReverted(ws, *after)
 	}
-	cp := &Stack{View: viewOf(child), stackExports: storedExports(ws)}
+	cp := &Stack{View: viewOf(child), stackExports: storedExports(ws), lossEvidence: storedEvidence(ws)}
 	cp.View.Command = string(whole.command)
 	c.working = ws
 	c.plan = cp

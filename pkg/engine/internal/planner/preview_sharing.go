@@ -105,6 +105,10 @@ func (d *deployment) addUnselectedTo(ctx context.Context, own *sharing.Owned) {
 
 // markChange records a deletion in the change that starts it or repeats it. An unchanged resource has no change.
 func (u outsideUse) markChange() {
+	if !u.IsGuess() {
+		u.plan.deletesOutside = collections.Merge(u.plan.deletesOutside, map[string]bool{u.logicalID: true})
+	}
+
 	changes := u.plan.View.Changes
 	for i, c := range changes {
 		effect := u.Verb + " " + u.Name()

@@ -116,6 +116,9 @@ func (p *Stack) leaveToReaders(users []resolver.ExportUser) (warnings diag.Diagn
 		}
 		warnings = append(warnings, warning)
 		postponed = append(postponed, c)
+		if c.Action == diff.ActionDelete {
+			p.awaitingReaders = append(p.awaitingReaders, c)
+		}
 		return c.Action == diff.ActionDelete
 	})
 	return append(warnings, p.leaveEmptiers(postponed)...)

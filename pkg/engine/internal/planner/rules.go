@@ -186,6 +186,10 @@ var (
 	ofAssets = phase[*deployment]{
 		{code: "asset_untrusted", in: deploy | inDeployment | outermost | carriedOut, judge: (*deployment).checkPublishers},
 	}
+	// This phase comes last, so that nobody is asked to agree to a deploy that would be refused anyway.
+	ofLosses = phase[*deployment]{
+		{code: codes.DataLoss, in: deploy | inDeployment | outermost | carriedOut, ifValid: true, judge: (*deployment).checkLosses},
+	}
 	// This phase is judged for each stack that has no state yet.
 	ofNewStack = phase[*planning]{
 		{code: "name_in_cloudformation", in: deploy | inDeployment | outermost, judge: pure((*planning).checkDuplicate)},
@@ -225,6 +229,10 @@ var (
 	// rollback journal that its parent's plan is bound to.
 	ofApproval = phase[*planning]{
 		{code: "stale_plan", in: ownRun, except: []situations{destroy | rollback | inNested}, judge: (*planning).checkApproved},
+	}
+	// A deploy destroys the stacks that it prunes.
+	ofOwnLosses = phase[*planning]{
+		{code: codes.DataLoss, in: deploy | destroy | ownRun, except: []situations{destroy | inNested}, judge: (*planning).checkOwnLosses},
 	}
 	// A nested stack is also destroyed to roll back its creation, and policies don't apply to rollbacks.
 	ofPolicies = phase[*planning]{

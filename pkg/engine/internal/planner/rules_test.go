@@ -30,7 +30,7 @@ var rulesBySituation = map[string][][]string{
 	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofAccount": cellsOf(ofAccount),
 	"ofSlots": cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
 	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory), "ofDenials": cellsOf(ofDenials),
-	"ofReplay":  cellsOf(ofReplay),
+	"ofReplay": cellsOf(ofReplay), "ofLosses": cellsOf(ofLosses), "ofOwnLosses": cellsOf(ofOwnLosses),
 	"ofRequest": cellsOf(ofRequest), "ofReaders": cellsOf(ofReaders), "ofOmitted": cellsOf(ofOmitted), "ofDestroyed": cellsOf(ofDestroyed),
 }
 

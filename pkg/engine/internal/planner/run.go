@@ -37,10 +37,9 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 			return File{}, nil, err
 		}
 	}
-	if at.command == runlog.CommandDeploy && (asksIfStateful(s) || len(req.Options.Policies) > 0) && !p.hasLiveValues {
-		if err := planner.markSwitches(ctx, newReferences(req.Stacks, []*Stack{p})); err != nil {
-			return File{}, nil, err
-		}
+	own := &planning{Planner: planner, at: at, req: req, stack: s, plan: p}
+	if err := own.findOwnLosses(ctx); err != nil {
+		return File{}, nil, err
 	}
 	startedByUser := at.command == runlog.CommandRollback && p.file.Of == "" // An automatic rollback reads nothing more.
 	if at.command == runlog.CommandDeploy || startedByUser {
@@ -52,6 +51,9 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 	if err != nil || unshown.HasErrors() {
 		return File{}, unshown, err
 	}
+	if lost, err := planner.judgePlan(ctx, ofOwnLosses, at, req, s, p); err != nil || lost.HasErrors() {
+		return File{}, lost, err
+	}
 	diags = append(p.withoutPredicted(diags), unshown...)
 	violations, err := planner.judgePlan(ctx, ofPolicies, at, req, s, p)
 	if err != nil {
@@ -60,6 +62,7 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 	diags = append(diags, violations...)
 	if !diags.HasErrors() {
 		p.file.Claims = p.claims(req)
+		p.file.ConsentedDeletes = p.consentedDeletes(req)
 		if err := p.file.Facts.Seal(ctx, planner.Sealing.Vault, req.VaultRun()); err != nil {
 			return File{}, nil, err
 		}

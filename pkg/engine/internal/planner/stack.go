@@ -142,6 +142,11 @@ type Stack struct {
 	denied diag.Diagnostics
 	stackSecrets
 	stackExports
+	lossEvidence
+	// removedNested has the plans of the nested stacks that a stack's own run removes, with those within them. plannedGone has the logical
+	// IDs of those that are its own.
+	removedNested []*Stack
+	plannedGone   []string
 	// Forecast is for the runs of this stack and its nested stacks. input is what was compared. Both are set only in the plan of a deployment.
 	Forecast crossstack.Forecast
 	input    diff.Input

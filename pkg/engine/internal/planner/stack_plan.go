@@ -109,7 +109,7 @@ func (c *planning) load(ctx context.Context) (err error) {
 	c.plan = &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(c.at.command)},
 		Binding: plancheck.Binding{StateETag: s.Unmoved(ws.StateETag), TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: own.occupant,
-		stackExports: storedExports(ws), app: stackgroup.AppOf(ws.Sidecar),
+		stackExports: storedExports(ws), lossEvidence: storedEvidence(ws), app: stackgroup.AppOf(ws.Sidecar),
 	}
 	if err := afterLoading.judge(ctx, c.at, c, &c.notes); err != nil || c.notes.HasErrors() {
 		return err

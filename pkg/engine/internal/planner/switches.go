@@ -11,8 +11,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -48,12 +50,12 @@ func (planner Planner) markSwitches(ctx context.Context, g *references, others .
 		if err != nil {
 			return err
 		}
-		finder := switchFinder{visibleStores: visible, reported: map[string]bool{}}
+		finder := switchFinder{visibleStores: visible, reported: map[string]*Stack{}}
 		for _, p := range family {
 			for _, risk := range planrisk.DataRisks(p.View) {
 				leaves := risk.Action != diff.ActionUpdate || risk.MayReplace
 				if leaves && risk.Leftover == "" {
-					finder.reported[crossstack.Path(p.View.Stack, risk.LogicalID)] = true
+					finder.reported[crossstack.Path(p.View.Stack, risk.LogicalID)] = p
 				}
 			}
 		}
@@ -101,8 +103,8 @@ func changesForeignValue(family []*Stack) bool {
 // switchFinder finds the switches of one family.
 type switchFinder struct {
 	visibleStores
-	// reported has the paths of the family's stores whose removal or replacement is a risk in itself.
-	reported map[string]bool
+	// reported has the plans of the family's stores whose removal or replacement is a risk in itself, by the store's path.
+	reported map[string]*Stack
 }
 
 // storeSwitch is a diff.Switch. A store that is not known has only a physicalID, which is the value that names it.
@@ -171,7 +173,8 @@ func (f switchFinder) split(r storeReader, c diff.Change, properties map[string]
 func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []diff.Switch) {
 	for _, s := range found {
 		samePlace := s.from.stack.Account == reader.View.Account && s.from.stack.Region == reader.View.Region
-		if samePlace && f.reported[crossstack.Path(s.from.stack.Name, s.from.logicalID)] {
+		if owner := f.reported[crossstack.Path(s.from.stack.Name, s.from.logicalID)]; samePlace && owner != nil {
+			owner.switchedFrom = collections.Merge(owner.switchedFrom, map[string]bool{s.from.logicalID: true})
 			continue
 		}
 		if assetStorage().MatchString(s.from.physicalID) || s.from.sharesCluster(s.to) {
@@ -183,6 +186,7 @@ func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []d
 		}) {
 			one.Property = s.property
 			switches = append(switches, one)
+			reader.leftStores = collections.Merge(reader.leftStores, map[string]*plan.Store{one.FromID: s.from.inPlan()})
 		}
 	}
 	return switches

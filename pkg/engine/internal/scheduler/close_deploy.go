@@ -38,6 +38,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		ws.SetIgnoredTags(file.IgnoredTags.To)
 	}
 	ws.ForgetRefusedDeletes(func(id string) bool { return t.Resources[id] != nil && t.Live(id, file.Facts.Conditions) })
+	ws.SetConsentedDeletes(file.ConsentedDeletes)
 	if err := d.recordUses(); err != nil {
 		return err
 	}

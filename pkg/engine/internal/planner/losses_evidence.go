@@ -1,0 +1,132 @@
+package planner
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
+)
+
+// lossEvidence is what the steps of the planning note about a stack, for planrisk.Evidence.
+type lossEvidence struct {
+	member stackgroup.Member
+	// consentedEarlier are the deletes that earlier deploys had consent for, and have postponed or failed to do.
+	consentedEarlier []state.ConsentedDelete
+	// awaitingReaders are the deletes that the view lacks, because they wait for stacks outside the deployment.
+	awaitingReaders []diff.Change
+	// leftStores has the stores that the stack's resources switch away from, by diff.Switch.FromID.
+	leftStores map[string]*plan.Store
+	// switchedFrom has the logical IDs of the stack's own stores that its family switches away from, while it removes or replaces them.
+	switchedFrom map[string]bool
+	// deletesOutside has the logical IDs of the resources that are known to delete data outside their preview.
+	deletesOutside map[string]bool
+}
+
+func storedEvidence(ws *workingstate.State) lossEvidence {
+	return lossEvidence{member: ws.Group, consentedEarlier: ws.ConsentedDeletes()}
+}
+
+// lossFinder gathers the evidence for the losses of some plans.
+type lossFinder struct {
+	req request.Request
+	// plans are all plans that are known, with those of nested stacks.
+	plans []*Stack
+	// renames returns the command that keeps each removed resource which seems to have been renamed. It may be nil.
+	renames func() map[placedResource]string
+}
+
+// mark sets the losses of a plan, none of which is allowed yet.
+func (f lossFinder) mark(p *Stack) {
+	view := p.View
+	view.Changes = slices.Concat(view.Changes, p.awaitingReaders)
+	p.View.Losses = nil
+	if len(planrisk.DataRisks(view)) > 0 {
+		p.View.Losses = []plan.Loss{} // Without it, the plan would look like one of release 0.11.0.
+	}
+
+	p.View.Losses = append(p.View.Losses, planrisk.FindLosses(view, func(c diff.Change) planrisk.Evidence { return f.evidence(p, c) })...)
+}
+
+func (f lossFinder) evidence(p *Stack, c diff.Change) planrisk.Evidence {
+	entry := workingstate.Entry(p.current, c.LogicalID)
+	e := planrisk.Evidence{
+		PhysicalID: p.physicalID(c), ConstructPath: entry.ConstructPath(), GuessesOutside: !p.deletesOutside[c.LogicalID], Left: p.leftStores,
+		Emptied: f.emptiedBy(p, c, entry),
+	}
+
+	e.Disposable = p.member.Disposable(stackgroup.Key(cmp.Or(c.OldType, c.Type), e.PhysicalID))
+	if c.Action == diff.ActionCreate {
+		e.Disposable = f.req.Options.Group.Preview
+	}
+
+	if c.Action == diff.ActionDelete && c.Leftover == "" {
+		if f.renames != nil {
+			e.Instead = f.renames()[placedResource{p.View.Account, p.View.Region, p.resourceOf(c).String()}]
+		}
+		e.Succeeded = e.Instead != "" || p.switchedFrom[c.LogicalID] || f.createsSuccessor(p, c)
+	}
+	return e
+}
+
+// createsSuccessor reports whether a new store is likely to take the place of a removed one. It has the same type, and is in the same
+// family of stacks, or else has the same logical ID in the same account and region.
+func (f lossFinder) createsSuccessor(p *Stack, removed diff.Change) bool {
+	if !planrisk.IsStore(removed.Type) {
+		return false
+	}
+
+	return slices.ContainsFunc(f.plans, func(other *Stack) bool {
+		sameFamily := other.outermost() == p.outermost()
+		return environmentOf(other.ref()) == environmentOf(p.ref()) && slices.ContainsFunc(other.View.Changes, func(c diff.Change) bool {
+			sameType := resourcetype.Canonical(c.Type) == resourcetype.Canonical(removed.Type)
+			return c.Action == diff.ActionCreate && startsEmpty(c) && sameType && (sameFamily || c.LogicalID == removed.LogicalID)
+		})
+	})
+}
+
+// emptiedBy returns the store in which the handler of a custom resource deletes data, or nil if no plan has it. A handler whose target
+// changes may delete data in two stores, so neither stands for its change.
+func (f lossFinder) emptiedBy(p *Stack, c diff.Change, entry *state.Resource) *plan.Store {
+	if !resourcetype.Of(c.Type).ContentOnly {
+		return nil
+	}
+
+	target := resourcetype.HandlerTarget(c.Type)
+	handler := entry
+	switch {
+	case c.Action == diff.ActionCreate:
+		handler = &state.Resource{ResourceType: c.Type, Properties: p.wanted[c.LogicalID]}
+	case entry == nil || slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool { return pc.Path == target }):
+		return nil
+	}
+
+	typeName, name := physical.StoreOf(handler)
+	for _, other := range f.plans {
+		if other.current == nil || environmentOf(other.ref()) != environmentOf(p.ref()) {
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(other.current.Resources)) {
+			if r := other.current.Resources[id]; r.ResourceType == typeName && r.PhysicalID == name {
+				return existingStore(other.ref(), id, r).inPlan()
+			}
+		}
+	}
+	return nil
+}
+
+// inPlan describes a store for a loss. It returns nil if no state is known to have the store.
+func (s store) inPlan() *plan.Store {
+	if s.entry == nil {
+		return nil
+	}
+	return &plan.Store{Stack: s.stack.Name, LogicalID: s.logicalID, Type: s.typeName, ConstructPath: s.entry.ConstructPath()}
+}
