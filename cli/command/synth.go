@@ -88,6 +88,9 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 	if err := printAnnotations(inv.Streams, stacks, f.app); err != nil {
 		return err
 	}
+	if err := checkLinks(stacks); err != nil {
+		return err
+	}
 	if f.Images {
 		if err := includeImages(ctx, inv, asm, stacks); err != nil {
 			return err
@@ -103,6 +106,19 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 	}
 	inv.Streams.StackTable(stackEntries(stacks))
 	inv.Streams.Notice("The cloud assembly is in %s.", asm.Dir)
+	return nil
+}
+
+// checkLinks refuses the links that the manifests of the stacks' assets forbid. An inbox can't do that, because the user's zip command has
+// replaced each link by its target.
+func checkLinks(stacks []*assembly.Stack) error {
+	for _, s := range stacks {
+		for _, a := range s.Assets {
+			if err := asset.CheckLinks(a); err != nil {
+				return diag.From(err).InStack(s.Name)
+			}
+		}
+	}
 	return nil
 }
 

@@ -97,6 +97,20 @@ func dangles(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ELOOP)
 }
 
+// CheckLinks returns diag.Diagnostics if an asset has a link that its manifest forbids. A missing source is not an error, because a deploy
+// may not need it.
+func CheckLinks(a assembly.Asset) error {
+	if !a.RejectExternalLinks {
+		return nil
+	}
+
+	err := eachFile(a, func(File, int64) error { return nil })
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
 // checkLink refuses a file whose real path is outside root, the real path of its asset's directory, if the asset forbids that. This is the
 // rule of the CDK CLI 2.1152.
 func checkLink(a assembly.Asset, root, path string) error {

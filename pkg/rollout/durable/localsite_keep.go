@@ -35,7 +35,8 @@ func (s LocalSite) Copy(id string, asm *assembly.Assembly) error {
 			if asset.Made(a) {
 				return cannotKeep("the asset "+a.ID+" is built by a command", "Make it a file of the app, or roll out through a control plane.")
 			}
-			if err := checkLinks(a); err != nil {
+			// In the copy, a forbidden link may lead nowhere. The archive would then omit it without an error.
+			if err := asset.CheckLinks(a); err != nil {
 				return err
 			}
 			paths = append(paths, a.Path)
@@ -54,20 +55,6 @@ func (s LocalSite) Copy(id string, asm *assembly.Assembly) error {
 		return fmt.Errorf("keeping the assembly for rollout %s: %w", id, err)
 	}
 	return nil
-}
-
-// checkLinks refuses an asset with a link that its manifest forbids. In the copy, such a link may lead nowhere, and would then be left out
-// of the asset's archive without an error.
-func checkLinks(a assembly.Asset) error {
-	if !a.RejectExternalLinks {
-		return nil
-	}
-
-	_, err := asset.Files(a)
-	if errors.Is(err, fs.ErrNotExist) { // The deploy decides whether it needs a missing source.
-		return nil
-	}
-	return err
 }
 
 func cannotKeep(why, next string) error {
