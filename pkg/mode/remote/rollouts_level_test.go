@@ -21,6 +21,11 @@ func (s *staging) beginNext(withQueue bool, steps ...string) error {
 	if withQueue {
 		files["web.template.json"] = strings.Replace(files["web.template.json"], `"Resources": {`, `"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"},`, 1)
 	}
+	return s.beginApp(files, steps...)
+}
+
+// beginApp starts another rollout of an app with the given steps.
+func (s *staging) beginApp(files map[string]string, steps ...string) error {
 	asm := s.synthesized(files)
 	s.nextRollout(func(o *spec.Order) {
 		var list any
