@@ -118,7 +118,7 @@ func runner(t *testing.T) (p project, script func(lines ...string)) {
 		cmd := exec.Command("sh", "-ec", strings.Join(lines, "\n"))
 		cmd.Dir = p.Dir
 		cmd.Env = append(os.Environ(), clitest.ProcessVariable+"=1", "SLIPWAY_LOCAL=1", "SLIPWAY_APP=app", "HOME="+p.Dir, "TMPDIR="+p.Dir, "PATH="+bin+":"+os.Getenv("PATH"),
-			"CI_PROJECT_DIR="+p.Dir, "LEVEL=stateful", "APPROVAL_LEVEL=stateful")
+			"CI_PROJECT_DIR="+p.Dir)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("the script %q failed: %v\n%s", lines, err, out)
 		}

@@ -7,10 +7,10 @@ on:
   pull_request:
   push:
     branches: [main]
-  # A deploy that puts data at risk stops. Read its plan, and then run the workflow by hand.
+  # A deploy that would lose data is refused. If the loss is meant, run the workflow by hand with the path that the error prints.
   workflow_dispatch:
     inputs:
-      approve: {type: boolean, description: Deploy even if the app may lose data}
+      allow-loss: {type: string, description: The path or pattern of the resources whose data may be lost}
 
 permissions: {}
 
@@ -46,9 +46,9 @@ jobs:
           role-to-assume: ${{ vars.DEPLOY_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
       # With exec, and without npx, the signal of a cancelled job reaches Slipway, which cancels the run.
-      - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
+      - run: exec node_modules/.bin/slipway deploy --all --yes ${ALLOW_LOSS:+--allow-change "stateful=$ALLOW_LOSS"} --full-wait --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
         env:
-          LEVEL: ${{ inputs.approve && 'never' || 'stateful' }}
+          ALLOW_LOSS: ${{ inputs.allow-loss }}
       - uses: actions/upload-artifact@v5
         if: always()
         with: {name: reports, path: reports}

@@ -2,10 +2,9 @@
 # Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml).
 # npm ci installs Slipway, which is a development dependency of the app.
 variables:
-  APPROVAL_LEVEL:
-    description: A deploy that puts data at risk stops. Read its plan, and then run a pipeline by hand with "never".
-    value: stateful
-    options: [stateful, never]
+  ALLOW_LOSS:
+    description: A deploy that would lose data is refused. If the loss is meant, run a pipeline by hand with the path that the error prints.
+    value: ""
 
 workflow:
   rules:
@@ -40,7 +39,7 @@ deploy:
   resource_group: production
   variables: {AWS_ROLE_ARN: $DEPLOY_ROLE}
   script:
-    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml
+    - node_modules/.bin/slipway deploy --all --yes ${ALLOW_LOSS:+--allow-change "stateful=$ALLOW_LOSS"} --full-wait --wait-for-lock 30m --junit reports/junit.xml
   artifacts:
     when: always
     reports: {junit: reports/junit.xml}

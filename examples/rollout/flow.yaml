@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../pkg/rollout/flow.schema.json
 # The guestbook goes to staging, is tested there, and after an approval goes to production.
-# A step that no approval covers waits for one if its plan puts data at risk.
+# A step that no approval covers waits for one if it would lose data.
 environments:
   staging:
     services: {GuestbookData: {}, GuestbookWeb: {}}
@@ -11,7 +11,7 @@ steps:
   - type: com.gitlab.cd.steps.stage
     name: staging
     steps:
-      - {type: com.slipway.steps.deploy, environment: staging, options: {requireApproval: stateful}}
+      - {type: com.slipway.steps.deploy, environment: staging}
       - {type: com.slipway.steps.verify, environment: staging}
       - {type: com.gitlab.cd.steps.wait, seconds: 5}
   - type: com.gitlab.cd.steps.approval
@@ -19,4 +19,4 @@ steps:
   - type: com.gitlab.cd.steps.stage
     name: production
     steps:
-      - {type: com.slipway.steps.deploy, environment: production, options: {requireApproval: stateful}}
+      - {type: com.slipway.steps.deploy, environment: production}

@@ -3,5 +3,5 @@
 # A newer rollout takes the place of one that still waits for that approval.
 supersede: true
 steps:
-  - {type: deploy, environment: development, options: {requireApproval: stateful}}
+  - {type: deploy, environment: development}
   - {type: deploy, environment: production}

@@ -85,8 +85,8 @@ jobs:
           # A deploy supersedes only those that have the same session name.
           role-session-name: main
       # If the app has a Stage for each account, --account selects the right one.
-      # This stops if the app may lose data. A developer then deploys that change to development, and repeats the job.
-      - run: exec node_modules/.bin/slipway deploy --all --account "$DEVELOPMENT" --require-approval stateful --full-wait --wait-for-lock 30m
+      # This is refused if the app would lose data. A developer then deploys that change to development, and repeats the job.
+      - run: exec node_modules/.bin/slipway deploy --all --account "$DEVELOPMENT" --yes --full-wait --wait-for-lock 30m
       - id: production
         run: |
           node_modules/.bin/slipway deploy --all --account "$PRODUCTION" --yes --full-wait --wait-for-lock 30m --detach --json >started.json

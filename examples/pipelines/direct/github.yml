@@ -6,10 +6,10 @@ name: deploy
 on:
   push:
     branches: [main]
-  # A deploy that puts data at risk stops. Read its plan, and then run the workflow by hand.
+  # A deploy that would lose data is refused. If the loss is meant, run the workflow by hand with the path that the error prints.
   workflow_dispatch:
     inputs:
-      approve: {type: boolean, description: Deploy even if the app may lose data}
+      allow-loss: {type: string, description: The path or pattern of the resources whose data may be lost}
 
 permissions: {}
 
@@ -34,9 +34,9 @@ jobs:
           aws-region: ${{ vars.AWS_REGION }}
           role-duration-seconds: 14400
       # With exec, and without npx, the signal of a cancelled job reaches Slipway, which cancels the run.
-      - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml
+      - run: exec node_modules/.bin/slipway deploy --all --yes ${ALLOW_LOSS:+--allow-change "stateful=$ALLOW_LOSS"} --full-wait --wait-for-lock 30m --junit reports/junit.xml
         env:
-          LEVEL: ${{ inputs.approve && 'never' || 'stateful' }}
+          ALLOW_LOSS: ${{ inputs.allow-loss }}
       - uses: actions/upload-artifact@v5
         if: always()
         with: {name: reports, path: reports}

@@ -4,10 +4,9 @@
 # Variables of the project: AWS_REGION, and DEPLOY_ROLE (the output of role.yaml).
 # npm ci installs Slipway, which is a development dependency of the app.
 variables:
-  APPROVAL_LEVEL:
-    description: A deploy that puts data at risk stops. Read its plan, and then run a pipeline by hand with "never".
-    value: stateful
-    options: [stateful, never]
+  ALLOW_LOSS:
+    description: A deploy that would lose data is refused. If the loss is meant, run a pipeline by hand with the path that the error prints.
+    value: ""
 
 deploy:
   stage: deploy
@@ -27,7 +26,7 @@ deploy:
     - export AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
   script:
-    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml
+    - node_modules/.bin/slipway deploy --all --yes ${ALLOW_LOSS:+--allow-change "stateful=$ALLOW_LOSS"} --full-wait --wait-for-lock 30m --junit reports/junit.xml
   artifacts:
     when: always
     reports: {junit: reports/junit.xml}
