@@ -61,6 +61,8 @@ var harmlessFields = map[string]string{
 		admission.Options: commit
 		admission.Stack: displayName`,
 	"it only relaxes the check against the caller's own plan, which is optional, and an approval ignores it": `admission.Submission: unreviewed`,
+	"consent to a loss needs no permission, forces no replacement, and skips no approval that a rule's when selects": `admission.Submission: consented
+		plan.Consent: stack logicalId physicalId anyPhysicalId`,
 	"it can only make the run do less, or refuse it": `admission.Submission: planRun
 		admission.Stack: dependsOn terminationProtection
 		request.Task: dryRun seen

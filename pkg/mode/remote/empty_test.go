@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -23,7 +24,8 @@ func TestAnEmptyStackNeedsARuleForItsDestroyOnlyIfItIsDeployed(t *testing.T) {
 			"cron.json":     cron, "api.json": api,
 		})
 		caller := w.as(ann)
-		id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, ShowPlan: true})
+		allowed := request.Options{AllowChange: []string{"stateful=cron/Queue"}}
+		id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, ShowPlan: true, Options: allowed})
 		var h runlog.Header
 		if err == nil {
 			h = w.header(id)

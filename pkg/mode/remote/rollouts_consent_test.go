@@ -36,7 +36,7 @@ func (s *staging) decide(result string) {
 func (s *staging) wantJobs(want bool) {
 	s.Helper()
 	if has := strings.Contains(s.states(), `"Jobs"`); has != want {
-		s.Fatalf("it is %t that a stack has the queue, want %t", has, want)
+		s.Fatalf("it is %t that a stack has the queue, want %t: %s", has, want, s.states())
 	}
 }
 
@@ -146,10 +146,10 @@ func TestAPruneThatAnEarlierReleaseHasPostponedHasConsentForItsPlan(t *testing.T
 	key := pages[len(pages)-1].Key
 	stored, err := s.plane.Engine.Objects.Get(s.ctx, key)
 	s.must(err)
-	var head map[string]any
-	s.must(json.Unmarshal(stored.Body, &head))
-	delete(head["prunes"].([]any)[0].(map[string]any), "approved")
-	_, err = s.plane.Engine.Objects.Put(s.ctx, key, toJSON(s, head), objectstore.Condition{})
+	var page map[string]any
+	s.must(json.Unmarshal(stored.Body, &page))
+	delete(spec.Members(page, "head")["prunes"].([]any)[0].(map[string]any), "approved")
+	_, err = s.plane.Engine.Objects.Put(s.ctx, key, toJSON(s, page), objectstore.Condition{})
 	s.must(err)
 
 	s.decide(spec.Approve)
