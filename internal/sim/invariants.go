@@ -128,9 +128,20 @@ func (w *world) watchLock(key string, was, body []byte) {
 		// release it before the run ends.
 		return
 	}
-	if err == nil && h.Status != runlog.StatusClosed && !w.asksForApproval(h) {
+	if err == nil && h.Status != runlog.StatusClosed && !w.asksForApproval(h) && !w.yieldsToPredecessor(h) {
 		w.violate("a lock is freed after the end of its run has been told", "run %s is %s and its lock goes", runID, h.Status)
 	}
+}
+
+// yieldsToPredecessor reports whether a run that has not begun follows one that still needs the lock to save its results.
+func (w *world) yieldsToPredecessor(h runlog.Header) bool {
+	previous := must(w.log.Head(context.Background(), h.Stack))
+	if h.Status != runlog.StatusNew || previous == h.RunID {
+		return false
+	}
+
+	last, err := w.log.Header(context.Background(), previous)
+	return err == nil && last.Result == ""
 }
 
 func ownerIn(body []byte) string {

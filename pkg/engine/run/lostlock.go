@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -135,44 +136,70 @@ func (e stackRun) followMove(ctx context.Context, h *runlog.Header) (moved bool,
 	return true, e.recordLostLock(ctx, h)
 }
 
-// recoverPredecessor recovers the stack's previous run if that is still open although the stack has no lock. It returns the step that
-// waits for the recovery, or nil. In the other modes than a control plane, the command has done this just before, unless its run has waited.
-func (e stackRun) recoverPredecessor(ctx context.Context, h runlog.Header) (*step.Step, error) {
+// lockAfterPredecessor is awaitLock for a stack whose previous run may still be open although its lock was removed. That run is recovered
+// first, because the state lacks its results. In the other modes than a control plane, the command has done this just before, unless its
+// run has waited.
+func (e stackRun) lockAfterPredecessor(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, error) {
 	if !e.mode().Distributed && h.Waiting == nil {
-		return nil, nil
+		return e.awaitLock(ctx, h, req)
 	}
-	wait, err := e.recoverUnlocked(ctx, h.Stack, h.RunID)
-	if err != nil || wait == 0 {
+
+	wait, locked, err := e.recoverUnlocked(ctx, h.Stack, h.RunID)
+	if err != nil {
 		return nil, err
 	}
-	return e.awaitRecovery(ctx, h, wait)
+	if wait > 0 {
+		return e.awaitRecovery(ctx, h, wait)
+	}
+
+	if held, err := e.awaitLock(ctx, h, req); held != nil || err != nil || !locked {
+		return held, err
+	}
+
+	// The lock that this run has found free may have been removed by force since it was read.
+	if _, open, err := e.openPredecessor(ctx, h.Stack, h.RunID); err != nil || !open {
+		return nil, err
+	}
+	if err := e.release(ctx, h.State(), h); err != nil {
+		return nil, err
+	}
+	return e.awaitRecovery(ctx, h, 1)
 }
 
-// recoverUnlocked recovers that previous run for the run successor. It returns the number of seconds before the recovery can continue, or 0.
-func (e *Engine) recoverUnlocked(ctx context.Context, stack addrs.StackRef, successor string) (wait int, err error) {
+// openPredecessor returns the stack's last run before the run successor, and reports whether it still lacks a result.
+func (e *Engine) openPredecessor(ctx context.Context, stack addrs.StackRef, successor string) (last runlog.Header, open bool, err error) {
 	runID, err := e.Log.Head(ctx, stack)
 	if err != nil || runID == "" || runID == successor {
-		return 0, err
+		return last, false, err
 	}
-	last, err := e.runs().Header(ctx, runID)
+
+	last, err = e.runs().Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) || format.IsRefused(err) {
-		return 0, nil
+		return last, false, nil
 	}
-	if err != nil || last.Result != "" {
-		return 0, err
+	return last, err == nil && last.Result == "", err
+}
+
+// recoverUnlocked recovers an open predecessor if the stack has no lock. wait is the number of seconds before the recovery can continue,
+// or 0. locked is true if a lock has prevented the recovery.
+func (e *Engine) recoverUnlocked(ctx context.Context, stack addrs.StackRef, successor string) (wait int, locked bool, err error) {
+	last, open, err := e.openPredecessor(ctx, stack, successor)
+	if !open {
+		return 0, false, err
 	}
 	if _, err := e.states().Of(last.State()).ReadLock(ctx); !state.IsNotFound(err) {
-		return 0, err
+		return 0, err == nil, err
 	}
+
 	if err := StopWaiting(ctx, e, last); err != nil {
-		return 0, err
+		return 0, false, err
 	}
-	settled, err := e.Settle(ctx, runID)
+	settled, err := e.Settle(ctx, last.RunID)
 	if isDamage(err) || format.IsRefused(err) {
-		return 0, nil // Somebody has unlocked the stack to get past this run.
+		return 0, false, nil // Somebody has unlocked the stack to get past this run.
 	}
 	if err != nil || settled.Settled {
-		return 0, err
+		return 0, false, err
 	}
-	return max(settled.Seconds, 1), nil
+	return max(settled.Seconds, 1), false, nil
 }

@@ -33,6 +33,25 @@ func TestARecoveryWithoutItsLockRecordsAHandlersReplacement(t *testing.T) {
 	w.succeeded(w.deploy(version("2")), lives(1))
 }
 
+func TestARunRecoversAPredecessorThatIsUnlockedJustBeforeItTakesTheLock(t *testing.T) {
+	app := resources(object{"A": topic(nil)})
+	w := newWorld(t)
+	first := w.submitDeploy(app)
+	first.until(first.atItem("A"))
+	first.diesIn("A", runlog.OpSucceeded)
+	second := w.submitDeploy(app, waits(7200)).waitIn()
+
+	// The second run lists the line after it has read the first one's lock.
+	w.faults.before = map[string]func(){w.states.QueuePrefix("App", region): func() {
+		first.stop()
+		w.unlock("App")
+		w.clk.Advance(time.Hour)
+	}}
+	w.succeeded(w.finishOnly(second), lives(1))
+
+	equal(t, runlog.StatusClosed, w.header(first.runID).Status, "the first run is %s")
+}
+
 func TestANestedStackThatAnAbortedDestroyHasDeletedLeavesItsParent(t *testing.T) {
 	w := newWorld(t)
 	kid, nested := w.nesting(resources(object{"Inner": showing("inner")}), nil, nil)

@@ -56,7 +56,7 @@ func (e *Engine) tryRecoveryForRollback(ctx context.Context, req request.Request
 	held, err := e.states().Of(s.State()).ReadLock(ctx)
 	switch {
 	case state.IsNotFound(err) && e.mode().Distributed && !req.ReadOnly:
-		wait, err = e.recoverUnlocked(ctx, s.StackRef, req.RunID) // The last run may not have noticed a forced unlock yet.
+		wait, _, err = e.recoverUnlocked(ctx, s.StackRef, req.RunID) // The last run may not have noticed a forced unlock yet.
 		return nil, wait, err
 	case state.IsNotFound(err):
 		return nil, 0, nil

@@ -41,10 +41,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	}
 	held, err := e.awaitOwnApproval(ctx, h, req)
 	if held == nil && err == nil {
-		held, err = e.recoverPredecessor(ctx, h)
-	}
-	if held == nil && err == nil {
-		held, err = e.awaitLock(ctx, h, req)
+		held, err = e.lockAfterPredecessor(ctx, h, req)
 	}
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
