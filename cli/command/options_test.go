@@ -35,7 +35,7 @@ func TestEachFlagSetsItsOwnOptionInTheRequest(t *testing.T) {
 	values := map[string]string{
 		"recreate": "Table", "recreate-via-cc-api": "Table", "recreate-via-sdk-provider": "Table", "tags": "a=b", "cloud-control": "all",
 		"cloudformation": "AWS::SQS::Queue", "state-account": "111122223333", "policy": policy, "wait-for-lock": "1m", "concurrency": "3",
-		"stack-concurrency": "2", "delete-retained": "false", "on-drift": "warn",
+		"stack-concurrency": "2", "delete-retained": "false", "on-drift": "warn", "allow-change": "Shop/Data/**",
 	}
 	requested := func(args ...string) (options map[string]any) {
 		s := &session{plane: onePlan(create)}
