@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 )
 
-const allowChangeForm = "A value has the form [CHECKS=]RESOURCE[#PROPERTY], such as destructive=AWS::ApiGateway::Deployment or Shop/Handler#Code."
+const allowChangeForm = "A value has the form [CHECKS=]RESOURCE[#PROPERTY], such as destructive=Shop/Api/** or Shop/Handler#Code."
 
 // checkAllowChange returns an error if a value of --allow-change is not valid.
 func checkAllowChange(values []string) error {

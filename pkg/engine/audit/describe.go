@@ -79,7 +79,8 @@ const (
 func AllowChange(o request.Options) []string {
 	var stateful, others []string
 	for _, value := range o.AllowChange {
-		if text := texts.Clip(state.Printable(value), maxAllowedLength); allowchange.IsStateful(value) {
+		text := texts.Clip(state.Printable(value), maxAllowedLength)
+		if allowchange.IsStateful(value) {
 			stateful = append(stateful, text)
 		} else {
 			others = append(others, text)

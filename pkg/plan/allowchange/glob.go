@@ -115,7 +115,8 @@ func alternatives(text string, opening, separator, closing byte) (items []string
 		return nil, 0
 	}
 
-	depth, start := 0, 1
+	depth := 0
+	start := 1
 	for i := range len(text) {
 		switch c := text[i]; {
 		case c == opening:
