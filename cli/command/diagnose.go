@@ -236,7 +236,10 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 		return
 	}
 	reader := diagnosis.Reader{Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global, pr.pauseForLogs())}
-	causes := reader.Diagnose(events).Causes
+	causes, withheld := diagnosis.WithoutSecretLogs(events, reader.Diagnose(events).Causes)
 	reader.AddEvidence(ctx, causes)
 	pr.Streams.Evidence(causes)
+	if withheld {
+		pr.Streams.Notice("The log of a handler that has received a secret is not printed. To read it, run `slipway diagnose %s`.", root.RunID)
+	}
 }

@@ -24,7 +24,7 @@ type driftFlags struct {
 	taskFlags
 	app                 cdkapp.Flags
 	All, Accept, Revert bool
-	Fail                bool
+	Fail, ShowValues    bool
 }
 
 func newDrift(inv *invocation) *cobra.Command {
@@ -35,6 +35,7 @@ func newDrift(inv *invocation) *cobra.Command {
 		Long: `Drift reads the resources of stacks and their nested stacks from AWS, and compares each with its baseline. The baseline
 is what Slipway read after it created the resource, plus the changes of later deploys. "-" marks the baseline and "+"
 the live value. Properties that could not be compared are listed. Secrets are neither compared nor shown.
+The text of variables, parameter values and user data is shown as ***, unless you pass --show-values.
 The tags that slipway:ignoreTags names in the Metadata of the deployed stack are skipped, and --verbose lists them.
 To see what changed in the app instead, use "slipway diff".
 
@@ -64,6 +65,9 @@ read, accepted or reverted.`,
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Accept, "accept", false, "make the live values the baseline")
 		fs.BoolVar(&f.Revert, "revert", false, "update the resources to their baselines")
+	})
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&f.ShowValues, "show-values", false, "show variables, parameter values and user data, which may be secrets")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&f.Fail, "fail", true, "exit with 1 if there is drift") })
 	addAppFlags(cmd.Flags(), &f.app)
@@ -192,7 +196,7 @@ func stacksOfPreview(ctx context.Context, b *backend, name string) ([]*assembly.
 
 // checkDrift checks, accepts or reverts the drift of stacks. mayBeAbsent is true if some were selected without knowing that they are deployed.
 func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBeAbsent bool, f driftFlags) error {
-	in := &tasks.DriftInput{SkipAbsent: f.All || mayBeAbsent}
+	in := &tasks.DriftInput{SkipAbsent: f.All || mayBeAbsent, ShowValues: f.ShowValues}
 	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: request.Options{WaitForLock: int(f.given.LockTimeout.Seconds())}}
 	noteUnchecked := func(r tasks.DriftReport) {
 		if names := uncheckedStacks(stacks, r); mayBeAbsent && len(names) > 0 {

@@ -122,7 +122,7 @@ func dryRunOf(command runlog.Command, body []byte) (stepPlan, error) {
 			p.Others = append(p.Others, c)
 		}
 	}
-	for _, stack := range report.Stacks {
+	for _, stack := range report.Masked().Stacks {
 		p.addDrift(command, stack)
 	}
 	if len(report.Pruned) > 0 {

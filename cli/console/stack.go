@@ -195,6 +195,7 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, runs *histor
 	if s.can.TaskReport != nil {
 		if r, err := s.can.TaskReport(ctx, checks[0].Root); err == nil {
 			_ = format.Unmarshal(r.Body, &report) // The error is ignored: without a drift report, the property names are taken from the run's events.
+			report = report.Masked()
 		}
 	}
 	for _, h := range checks {

@@ -133,7 +133,7 @@ func TestARollbackRestoresATypedSecretThatAppearsNowhere(t *testing.T) {
 		if said += k.expectRun("events App --json", command.ExitDone); strings.Contains(said, typed) {
 			t.Errorf("the output has the secret:\n%s", said)
 		}
-		k.expectRun("drift", command.ExitFailed, "1 modified", typed)
+		k.expectRun("drift --show-values", command.ExitFailed, "1 modified", typed)
 		k.expectRun("events App --json", command.ExitDone, `"action": "update"`)
 		k.expectRun("diff --fail --app @", command.ExitDone)
 	}

@@ -49,7 +49,11 @@ var secretKinds = map[string]any{
 	"Secure":  "{{resolve:ssm-secure:/secure}}",
 	"Answer":  object{"Fn::GetAtt": []any{"Handler", "Password"}},
 	"Hidden":  object{"Ref": "Hidden"},
+	"Read":    object{"Fn::GetAtt": []any{"Client", clientSecret}},
 }
+
+// clientSecret is the attribute in which the CDK's handler returns the secret of a user pool client, without NoEcho.
+const clientSecret = "UserPoolClient.ClientSecret"
 
 // hiddenReference is the value of the NoEcho parameter Hidden, so its own text is a secret too. It names a plain parameter, whose value is
 // secret only for that reason.
@@ -85,6 +89,7 @@ func sentForms(kind string, round int) map[string]string {
 func secretsApp(round int) object {
 	const function = "arn:aws:lambda:us-east-1:000000000000:function:f"
 	resources := object{"Handler": object{"Type": "Custom::Credentials", "Properties": object{"ServiceToken": function, "Round": object{"Ref": "Round"}}}}
+	resources["Client"] = object{"Type": "Custom::DescribeCognitoUserPoolClient", "Properties": object{"ServiceToken": function, "Round": object{"Ref": "Round"}}}
 	outputs := object{}
 	for kind, v := range secretKinds {
 		resources[kind+"Function"] = object{"Type": "AWS::Lambda::Function", "Properties": object{
@@ -94,9 +99,8 @@ func secretsApp(round int) object {
 		resources[kind+"Custom"] = object{"Type": "Custom::Reader", "Properties": object{
 			"ServiceToken": function, "Round": object{"Ref": "Round"}, "Nested": object{"List": []any{v, secretForms(v)}},
 		}}
-		// Skip the kind of secret named "Answer". It comes from a custom resource's response, and an export name can't depend on a
-		// resource.
-		if kind != "Answer" {
+		// Skip the kinds that come from a custom resource's response, because an export name can't depend on a resource.
+		if kind != "Answer" && kind != "Read" {
 			outputs[kind+"Named"] = object{"Value": object{"Ref": "Round"}, "Export": object{"Name": object{"Fn::Join": []any{"", []any{kind, v}}}}}
 		}
 		for form, v := range secretForms(v) {
@@ -117,7 +121,7 @@ func secretsApp(round int) object {
 	}}
 }
 
-// secretProvider is a test provider in which the custom resource named Handler returns a secret. If failsWorkgroups is true, operations on
+// secretProvider is a test provider in which the custom resources Handler and Client return secrets. If failsWorkgroups is true, operations on
 // Athena workgroups fail. The error then quotes the request in every encoding that a service may use.
 type secretProvider struct {
 	provider.Provider
@@ -147,6 +151,9 @@ func (a secretProvider) Delete(ctx context.Context, req provider.Request) (provi
 func withSecretResponse(req provider.Request, p provider.Progress) provider.Progress {
 	if round, ok := req.Properties["Round"].(string); ok && req.LogicalID == "Handler" {
 		p.NoEcho, p.Attributes = true, object{"Password": secretOf("Answer", int(round[0]-'0'))}
+	}
+	if round, ok := req.Properties["Round"].(string); ok && req.LogicalID == "Client" {
+		p.Attributes = object{clientSecret: secretOf("Read", int(round[0]-'0')), "UserPoolClient.ClientId": "public-id"}
 	}
 	return p
 }
@@ -275,12 +282,18 @@ func (s *leakScanner) live(round int) {
 	}
 }
 
-func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
-	s := leakScanner{inProcess: newInProcess(t, "{}"), forms: []string{marker, hiddenReference, hex.EncodeToString([]byte(marker))}}
+func newLeakScanner(t *testing.T, template string) *leakScanner {
+	t.Helper()
+	s := &leakScanner{inProcess: newInProcess(t, template), forms: []string{marker, hiddenReference, hex.EncodeToString([]byte(marker))}}
 	for before := range 3 {
 		digits := base64.RawStdEncoding.EncodeToString([]byte(strings.Repeat(" ", before) + marker))
 		s.forms = append(s.forms, digits[before+min(before, 1):len(digits)-1])
 	}
+	return s
+}
+
+func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
+	s := newLeakScanner(t, "{}")
 	s.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Source"}, testfiles.Stack{ID: "App"}))
 	s.write("Source.json", `{"Parameters":{"Whole":{"Type":"String","NoEcho":true},"Object":{"Type":"String","NoEcho":true},"Secure":{"Type":"String","NoEcho":true},
 		"Plain":{"Type":"String","NoEcho":true}},"Resources":{
@@ -314,19 +327,19 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{1, false, "deploy Source --yes VALUES", command.ExitDone, "SUCCEEDED", 0},
 		{1, false, "diff App --verbose VALUES", command.ExitDone, "***", 0},
 		{1, false, "deploy App --yes VALUES EVENTS", command.ExitDone, "SUCCEEDED", 1},
-		{1, false, "deploy App --yes --json VALUES EVENTS", command.ExitDone, `"unchanged": 50`, 0},
+		{1, false, "deploy App --yes --json VALUES EVENTS", command.ExitDone, `"unchanged": 58`, 0},
 		{1, false, "diff App --json", command.ExitDone, `"differences": false`, 0},
 		// This deploy must keep the secrets, although they are not passed again.
-		{1, false, "deploy App --yes --json --parameters State=DISABLED", command.ExitDone, `"updated": 35`, 1},
+		{1, false, "deploy App --yes --json --parameters State=DISABLED", command.ExitDone, `"updated": 40`, 1},
 		{1, false, "deploy App --yes --parameters Given=x" + marker, command.ExitFailed, "AllowedPattern", 0},
 		{2, false, "deploy Source --yes VALUES", command.ExitDone, "SUCCEEDED", 0},
 		{2, false, "diff App --json VALUES", command.ExitDone, `"differences": true`, 0},
 		{2, false, "deploy App --yes --verbose VALUES EVENTS", command.ExitDone, "SUCCEEDED", 2},
-		{2, false, "drift App --json", command.ExitDone, `"inSync": 42`, 0},
-		{2, false, "drift App --verbose MEDDLED", command.ExitFailed, "14 modified", 0},
+		{2, false, "drift App --json", command.ExitDone, `"inSync": 48`, 0},
+		{2, false, "drift App --verbose MEDDLED", command.ExitFailed, "16 modified", 0},
 		{2, true, "drift App --revert --yes --json", command.ExitPartial, "Refused", 2},
-		{2, false, "deploy App --yes --on-drift revert VALUES", command.ExitDone, "7 updated", 2},
-		{2, false, "drift App --accept --yes --json MEDDLED", command.ExitDone, "14 accepted", 0},
+		{2, false, "deploy App --yes --on-drift revert VALUES", command.ExitDone, "8 updated", 2},
+		{2, false, "drift App --accept --yes --json MEDDLED", command.ExitDone, "16 accepted", 0},
 		{2, false, "scrub App --yes VALUES", command.ExitDone, "nothing to change", 0},
 		{2, false, "state mv App GivenFunction Moved --yes", command.ExitDone, "to Moved", 0},
 		{2, false, "state pull App", command.ExitDone, "***", 0},

@@ -64,6 +64,9 @@ func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []addrs.StackRef
 			rest = printRecordable(w, rest, name, limit)
 		}
 		s.printNotCompared(w, rest, name)
+		if stack.Masked && (recordable || len(stack.Resources) > 0) {
+			fmt.Fprintln(w, "  Variables, parameter values and user data are masked. The option --show-values of drift shows them.")
+		}
 		if s.Verbose {
 			printIgnoredTags(w, stack.Ignored, name)
 		}

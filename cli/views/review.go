@@ -75,9 +75,9 @@ func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) erro
 		s.Plan(w, asked.Plans, Detail)
 		return nil
 	case h.Command == tasks.DriftAccept:
-		return printReport(asked, func(r tasks.DriftReport) { s.DriftToAccept(w, r) })
+		return printReport(asked, func(r tasks.DriftReport) { s.DriftToAccept(w, r.Masked()) })
 	case h.Command == tasks.DriftRevert:
-		return printReport(asked, func(r tasks.DriftReport) { s.Drift(w, r) })
+		return printReport(asked, func(r tasks.DriftReport) { s.Drift(w, r.Masked()) })
 	case h.Command == tasks.EventsPrune:
 		return printReport(asked, func(r tasks.PruneReport) { Pruned(w, r) })
 	}

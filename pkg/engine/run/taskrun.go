@@ -12,7 +12,7 @@ import (
 
 // TaskReport returns the report of a task that has ended.
 func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskReport, error) {
-	return statecmd.ReportOf(ctx, e.Objects, runID)
+	return statecmd.ReportOf(ctx, e.Objects, e.Vault, runID)
 }
 
 // taskRunner executes tasks.

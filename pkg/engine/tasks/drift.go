@@ -26,6 +26,8 @@ type DriftInput struct {
 	// Approved limits `drift --accept` or `drift --revert` to the drift that the user has approved. Each item is a hash of one resource's
 	// drift, as Finding.Fingerprint returns it. An empty list approves everything.
 	Approved []string `json:"approved,omitempty"`
+	// ShowValues puts the text of variables, parameter values and user data into the caller's report.
+	ShowValues bool `json:"showValues,omitempty"`
 }
 
 // DriftReport is the result of a drift check. It says how the live properties of resources differ from the expected values.
@@ -49,6 +51,8 @@ type DriftStack struct {
 	IgnoredTags int `json:"ignoredTags,omitempty"`
 	// Ignored lists those tags by resource.
 	Ignored []IgnoredTags `json:"ignored,omitempty"`
+	// Masked is true if the text of a variable, a parameter value or user data was replaced with "***".
+	Masked bool `json:"masked,omitempty"`
 	// ConstructPaths has the construct paths of the resources in these lists, by logical ID, as far as the state has them.
 	ConstructPaths map[string]string `json:"constructPaths,omitempty"`
 }
@@ -84,6 +88,7 @@ func (n NotCompared) Recordable() bool {
 // can't record. The Reason of such a property can contain an AWS request ID, which would change the hash on every check.
 func (n NotCompared) Fingerprint() string {
 	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })
+	n, _ = n.masked()
 	return fingerprint(n)
 }
 
@@ -109,8 +114,12 @@ type Finding struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Fingerprint identifies a finding. It changes if the same resource drifts further.
-func (f Finding) Fingerprint() string { return fingerprint(f) }
+// Fingerprint identifies a finding. It changes if the same resource drifts further. It does not depend on masked text, because a request
+// stores it, and a weak secret could be guessed from its hash.
+func (f Finding) Fingerprint() string {
+	f, _ = f.masked()
+	return fingerprint(f)
+}
 
 func fingerprint(v any) string {
 	body, _ := json.Marshal(v) // This can't fail, because the value was decoded from JSON.

@@ -10,6 +10,7 @@ package custom
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -190,7 +191,10 @@ func unlessDeleted(req provider.Request, progress provider.Progress, err error) 
 	case kind == provider.KindNotFound:
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 	}
-	return provider.Progress{Done: true, Skipped: fmt.Sprintf("its handler has not deleted it: %v (handler: %v)", err, req.Previous[serviceToken])}, nil
+
+	cause, _ := errors.AsType[*provider.Error](err)
+	reason := fmt.Sprintf("its handler has not deleted it: %v (handler: %v)", err, req.Previous[serviceToken])
+	return provider.Progress{Done: true, Skipped: reason, SkippedFor: cause}, nil
 }
 
 // RequestID returns the RequestId to send to a custom resource's handler. It is derived from the operation's idempotency token, and is a

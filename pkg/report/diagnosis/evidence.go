@@ -72,10 +72,7 @@ func HasLead(e runlog.OpError) bool { return e.Source != "" || encodedMessage.Ma
 // nil if there is nowhere to look.
 func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	e := cmp.Or(op.Error, &runlog.OpError{})
-	source := e.Source
-	if m := skippedByHandler.FindStringSubmatch(op.Message); m != nil && op.Status == timeline.Skipped {
-		source = m[1]
-	}
+	source := sourceOf(op)
 	lead := &Lead{RunID: r.RunID, Stack: r.Stack, From: time.UnixMilli(cmp.Or(op.Start, op.End)).UTC(), To: time.UnixMilli(op.End).UTC()}
 	function := functionARN.FindStringSubmatch(source)
 	service := serviceARN.FindStringSubmatch(source)
@@ -106,6 +103,43 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 		return nil
 	}
 	return lead
+}
+
+// sourceOf returns the ARN of the function or the service whose logs may show why an operation has failed, or "".
+func sourceOf(op *timeline.Op) string {
+	if m := skippedByHandler.FindStringSubmatch(op.Message); m != nil && op.Status == timeline.Skipped {
+		return m[1]
+	}
+	return cmp.Or(op.Error, &runlog.OpError{}).Source
+}
+
+// WithoutSecretLogs returns the causes whose evidence may be printed into a job's log, and reports whether it has left any out. It leaves
+// out the failures of each handler that has received a secret, also for another resource. The log can't be redacted, because only the
+// engine knows the values.
+func WithoutSecretLogs(c *timeline.Timeline, causes []Cause) (printable []Cause, withheld bool) {
+	handlers := map[string]bool{}
+	for _, r := range c.Runs {
+		for _, op := range r.Ops {
+			if op.SecretHandler != "" {
+				handlers[op.SecretHandler] = true
+			}
+		}
+	}
+
+	secret := map[Lead]bool{}
+	for _, r := range c.Runs {
+		for _, op := range r.Ops {
+			if !handlers[sourceOf(op)] {
+				continue
+			}
+			if lead := leadOf(r, op); lead != nil && lead.Function != "" {
+				secret[*lead] = true
+			}
+		}
+	}
+
+	printable = slices.DeleteFunc(slices.Clone(causes), func(cause Cause) bool { return cause.lead != nil && secret[*cause.lead] })
+	return printable, len(printable) < len(causes)
 }
 
 // maxRelated limits the log groups that are searched in addition to that of the handler.

@@ -67,3 +67,29 @@ type fixedEvents struct {
 func (f fixedEvents) Events(context.Context, string, string) ([]runlog.Event, error) {
 	return f.events, nil
 }
+
+func TestADeployLeavesOutTheLogOfAHandlerThatHasReceivedASecret(t *testing.T) {
+	const handler = "arn:aws:lambda:eu-west-1:111122223333:function:handler"
+	failure := &runlog.OpError{Source: handler}
+	for _, c := range []struct {
+		name     string
+		ops      []*timeline.Op
+		withheld bool
+	}{
+		{"it has failed with the secret", []*timeline.Op{{End: 1, Error: failure, SecretHandler: handler}}, true},
+		{"another resource has sent it", []*timeline.Op{{End: 1, Error: failure}, {End: 1, SecretHandler: handler}}, true},
+		{"its delete was skipped", []*timeline.Op{{End: 1, Status: timeline.Skipped, Message: "(handler: " + handler + ")", SecretHandler: handler}}, true},
+		{"only another handler has one", []*timeline.Op{{End: 1, Error: failure}, {End: 1, SecretHandler: handler + "2"}}, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := &timeline.Run{Ops: c.ops}
+			printable, withheld := WithoutSecretLogs(&timeline.Timeline{Runs: []*timeline.Run{r}}, []Cause{{lead: leadOf(r, c.ops[0])}})
+			if withheld != c.withheld {
+				t.Errorf("withheld is %t, want %t", withheld, c.withheld)
+			}
+			if (len(printable) == 0) != c.withheld {
+				t.Errorf("%d causes are printed", len(printable))
+			}
+		})
+	}
+}

@@ -13,9 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -111,12 +113,27 @@ func (r Reader) templateText(ctx context.Context, ref addrs.StackRef) (string, e
 			delete(declaration, "Default")
 		}
 	}
+	maskLiteralSecrets(d.template.Document)
 	var indented bytes.Buffer
 	body, err := format.Marshal(d.template.Document)
 	if err == nil {
 		err = json.Indent(&indented, body, "", "  ")
 	}
 	return indented.String(), err
+}
+
+// maskLiteralSecrets masks the values that a template spells out for its secrets, as a plan does. It searches the whole section, because
+// a loop has its resources in a list. A value that is only a reference stays.
+func maskLiteralSecrets(document map[string]any) {
+	for _, node := range jsonvalue.Nodes(document["Resources"]) {
+		properties, _ := node.(map[string]any)
+		value := properties[resourcetype.LiteralSecret]
+		function, _ := value.(map[string]any)
+		isReference := function["Ref"] != nil || function["Fn::GetAtt"] != nil
+		if value != nil && !isReference {
+			properties[resourcetype.LiteralSecret] = diff.Mask
+		}
+	}
 }
 
 func (r Reader) changes(ctx context.Context, runIDs []string) (map[string][]diff.Change, error) {

@@ -51,6 +51,8 @@ type Op struct {
 	Code string `json:"-"`
 	// Requests are the last requests to AWS of the attempt that ended with Error.
 	Requests []requestlog.Request `json:"-"`
+	// SecretHandler is that of any event of the operation.
+	SecretHandler string `json:"-"`
 	// Revision is the value that Timeline.Revision had when the operation last changed.
 	Revision int `json:"-"`
 }
@@ -190,6 +192,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	if began := e.Time.UnixMilli() - e.DurationMs; status != Skipped && (op.Start == 0 || began < op.Start) {
 		op.Start = began
 	}
+	op.SecretHandler = cmp.Or(e.SecretHandler, op.SecretHandler)
 	ends := status != Running && status != Retrying
 	if !ends && (op.End != 0 || e.Attempt < op.Attempt || e.Attempt == op.Attempt && op.Status == Retrying) {
 		return

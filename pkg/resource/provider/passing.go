@@ -46,7 +46,8 @@ const CodeHandlerFailed = "HandlerFailed"
 // CodeHandlerCrashed is the code of a handler's function that has failed without a response.
 const CodeHandlerCrashed = "HandlerCrashed"
 
-func fromHandler(e *Error) bool { return e.Code == CodeHandlerFailed || e.Code == CodeHandlerCrashed }
+// FromHandler reports whether an error's message may be the words of a custom resource's handler.
+func FromHandler(e *Error) bool { return e.Code == CodeHandlerFailed || e.Code == CodeHandlerCrashed }
 
 func containsAny(text string, parts []string) bool {
 	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })

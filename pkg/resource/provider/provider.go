@@ -194,6 +194,8 @@ type Progress struct {
 	// Skipped is the reason why a delete left the resource in place, for example because a custom resource has no handler. The resource then
 	// stays in the state, and the run ends as PARTIAL.
 	Skipped string
+	// SkippedFor is the error whose message Skipped quotes, or nil.
+	SkippedFor *Error
 
 	// Warning is a message to report at the end of the run. The operation still counts as successful.
 	Warning string

@@ -28,7 +28,7 @@ var (
 // concurrent operations is not a quota, and neither is anything that the handler of a custom resource reports.
 func OverQuota(e *Error) bool {
 	switch {
-	case fromHandler(e), limitsRate(e):
+	case FromHandler(e), limitsRate(e):
 		return false
 	case RetryableKind(e.Kind):
 		return quotaMessage().MatchString(e.Message)

@@ -94,6 +94,8 @@ type Event struct {
 	Audit *Audit `json:"audit,omitempty"`
 	// Code is the code of a warning, or that of the event's operation (Op.Code).
 	Code string `json:"code,omitempty"`
+	// SecretHandler is the ARN of a custom resource's handler that has received or returned a secret. Its log may contain that secret.
+	SecretHandler string `json:"secretHandler,omitempty"`
 	// Requests are the last requests to AWS of the attempt that ended with Error.
 	Requests []requestlog.Request `json:"requests,omitempty"`
 }

@@ -7,7 +7,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -25,13 +27,20 @@ func credential(typeName string, before *state.Resource, p provider.Progress) st
 }
 
 // alwaysNoEcho returns the attributes in a handler's response that stay secret although the response does not ask for that.
-func alwaysNoEcho(before *state.Resource, p provider.Progress) []string {
+func alwaysNoEcho(input runstore.OperationInput, before *state.Resource, p provider.Progress) []string {
 	if p.NoEcho || p.Skipped != "" {
 		return nil
 	}
-	return slices.DeleteFunc(customresource.AlwaysNoEcho(before), func(name string) bool {
+	return slices.DeleteFunc(secretWithoutNoEcho(input, before, p.Attributes), func(name string) bool {
 		return p.Attributes[name] == nil || secrets.HasMask(p.Attributes[name])
 	})
+}
+
+// secretWithoutNoEcho returns the attributes that a migration has found to be secret, and those in which a handler of the CDK returns a
+// secret that it has read.
+func secretWithoutNoEcho(input runstore.OperationInput, before *state.Resource, attributes map[string]any) []string {
+	read := resourcetype.SecretsRead(input.Operation.Type, input.Properties, attributes)
+	return collections.SortUnique(slices.Concat(customresource.AlwaysNoEcho(before), read))
 }
 
 // concealOnly is Sealing.ConcealAttributes for some attributes. The other attributes stay readable for later deploys.

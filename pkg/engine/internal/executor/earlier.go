@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 )
 
 // keepEarlierAttributes adds to a handler's response in a rollback the attributes that it lacks and that the resource had before the deploy.
@@ -33,7 +32,7 @@ func (e Executor) keepEarlierAttributes(ctx context.Context, input runstore.Oper
 		case returned:
 		case isSecret:
 			kept[name] = secretValue
-			p.NoEcho = p.NoEcho || !slices.Contains(customresource.AlwaysNoEcho(before), name)
+			p.NoEcho = p.NoEcho || !slices.Contains(secretWithoutNoEcho(input, before, input.Earlier), name)
 		case !secrets.HasMask(value):
 			kept[name] = value
 		}

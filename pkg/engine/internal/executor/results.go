@@ -34,7 +34,7 @@ func (e Executor) succeed(ctx context.Context, op runlog.Op, input runstore.Oper
 		conceal = e.secretOutputs
 	} else if name := credential(op.Type, before, p); name != "" {
 		conceal = e.concealOnly(name)
-	} else if names := alwaysNoEcho(before, p); len(names) > 0 {
+	} else if names := alwaysNoEcho(input, before, p); len(names) > 0 {
 		conceal = e.concealOnly(names...)
 	} else if !p.NoEcho || p.Skipped != "" {
 		return e.succeeded(ctx, op, input, route, before, p)
@@ -135,6 +135,8 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		after.MarkNoEcho(input.Secrets != nil, p.NoEcho)
 		if name, _ := provider.SecretAttribute(op.Type); name != "" && after.Attributes[name] == secret.Mask {
 			after.NoEchoAttributeNames = []string{name}
+		} else if !p.NoEcho {
+			after.NoEchoAttributeNames = resourcetype.SecretsRead(op.Type, input.Properties, after.Attributes)
 		}
 	}
 	op.Reason = cmp.Or(op.Reason, e.Sealing.RecordSent(ctx, input, after))

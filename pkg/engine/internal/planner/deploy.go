@@ -59,7 +59,7 @@ func (c *comparison) run(ctx context.Context) error {
 	for _, stage := range [][]step{
 		{c.gather},
 		{judge(ofTemplate), c.planIgnoredTags},
-		{c.repairRedacted, c.prepareRestore},
+		{c.repairRedacted, c.concealPlaintext, c.prepareRestore},
 		{c.compareWithSlots},
 		{c.keepRewrites, c.markCustomUpdates, judge(ofComparison)},
 		{c.orderRecreations, judge(ofRecreations)},

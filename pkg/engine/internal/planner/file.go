@@ -67,6 +67,8 @@ type File struct {
 	Slots []SlotEdit `json:"slots,omitempty"`
 	// Repairs correct the attributes in which an earlier release has redacted public text, by logical ID.
 	Repairs map[string]secrets.Repair `json:"repairs,omitempty"`
+	// Concealment removes the secrets that the state has in clear text. It is nil if there are none.
+	Concealment *secrets.Concealment `json:"concealment,omitempty"`
 	// Paths has the construct paths that the entries of the state lack, by logical ID. A deploy that succeeds records them.
 	Paths map[string]string `json:"paths,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other owners.

@@ -2,7 +2,7 @@ package planner
 
 // Idle reports whether the plan is for an existing stack and has no operations, and no orphans or repairs to handle.
 func (f File) Idle() bool {
-	return f.TemplateKey != "" && !f.Initial && len(f.Plan.Operations) == 0 && len(f.Orphans) == 0 && len(f.Repairs) == 0
+	return f.TemplateKey != "" && !f.Initial && len(f.Plan.Operations) == 0 && len(f.Orphans) == 0 && len(f.Repairs) == 0 && f.Concealment == nil
 }
 
 // Idle reports whether the stack's plan file is idle.

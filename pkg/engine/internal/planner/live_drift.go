@@ -225,7 +225,7 @@ func (check driftCheck) report() *tasks.DriftReport {
 		}
 		report.Stacks = append(report.Stacks, s)
 	}
-	return report
+	return new(report.Masked())
 }
 
 // planReverts turns the reverts that the deployment has decided on into updates.

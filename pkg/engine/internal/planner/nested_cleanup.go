@@ -113,6 +113,7 @@ func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, er
 	file.Orphans = nil
 	file.Slots = nil
 	file.Repairs = nil
+	file.Concealment = nil
 	file.Warnings = nil
 	return file, nil
 }

@@ -12,9 +12,11 @@ type Wanted struct {
 	Marks      map[string][]intrinsic.Mark
 	// Places is nil if the template could not be compared.
 	Places *secrets.Places
+	// Concealment is the edit of the state from which the comparison has started, or nil.
+	Concealment *secrets.Concealment
 }
 
 // Wanted returns the desired properties. They are set only in plans that All has made.
 func (p *Stack) Wanted() Wanted {
-	return Wanted{Properties: p.desired, Marks: p.marks, Places: p.places}
+	return Wanted{Properties: p.desired, Marks: p.marks, Places: p.places, Concealment: p.file.Concealment}
 }

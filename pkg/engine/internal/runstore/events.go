@@ -80,6 +80,7 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		LogicalID: op.LogicalID, ResourceType: op.Type, Action: ReportedAction(op, in.Operation.Action),
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
 		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
+		SecretHandler: secretHandler(in, op),
 	}
 	if t == runlog.OpRetry && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation {
 		ev.Message = in.InUseAdvice

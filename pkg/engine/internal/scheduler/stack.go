@@ -76,6 +76,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	if s.Number == 1 {
 		planner.ApplyRepairs(s.working, s.File.Repairs)
+		s.File.Concealment.Apply(s.working)
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
 		s.working.RecordReuses(s.Header.RunID, s.File.Orphans)

@@ -206,7 +206,8 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
 	lacksAttributes := ownstack.LacksAttributes(t, before, in.WantAttributes) || workingstate.LacksAttributes(in.Schema, before, in.WantAttributes)
-	if in.Operation.Action == plan.ActionRecord && lacksAttributes {
+	mayWrite := !planned.Speculative || !provider.IsCustom(planned.Type) // An Update of a handler may have effects, so the plan must show it.
+	if in.Operation.Action == plan.ActionRecord && (lacksAttributes || (mayWrite && s.places.HasPlaintext(before, marks))) {
 		in.Operation.Action = plan.ActionUpdate
 	}
 	if err := s.resendStale(ctx, planned, &in, before); err != nil {

@@ -5,7 +5,8 @@
 // # Terms
 //
 //   - A secret is the value of a NoEcho parameter, a secret attribute, or an output of another stack that derives from either. A secret
-//     attribute is a custom resource's NoEcho response, a credential such as an access key, or a secret output of a nested stack.
+//     attribute is a custom resource's NoEcho response, a secret that a custom resource of the CDK has read, a credential such as an
+//     access key, or a secret output of a nested stack.
 //   - The run vault stores encrypted values for one root run and the runs below it. Each entry has an ID, and a vault reference
 //     takes the place of a secret in an operation's stored input.
 //   - A place is a position in a resource's properties or in an output whose value derives from a secret.
@@ -48,6 +49,8 @@
 //   - redact_public.go: the text that is never redacted, and the repair of attributes in which it was.
 //   - places.go: whether a place has changed. The places_*.go files cover attributes, outputs, missing secrets, rollbacks, moved
 //     and migrated resources, two checks of a plan, and a diff without the key.
+//   - places_plaintext.go: the conversion of a state that has secret attributes in clear text.
+//   - redact_kept.go, redact_handler.go: errors that may quote a secret of an earlier deploy.
 //   - sealed.go: the encrypted attributes in the sidecar.
 //   - relay.go: secret outputs between stacks.
 //   - references*.go, resolvers.go: dynamic references, their previous values and their caches.

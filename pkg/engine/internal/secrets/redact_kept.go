@@ -21,21 +21,23 @@ type earlier struct {
 	masked bool
 	// replaced has the paths of the redacted values that an update changes or removes.
 	replaced []jsonvalue.Path
+	// refs are the references of the request.
+	refs *references
 }
 
 // earlierSecrets returns the secrets of a resource that an operation updates or deletes.
-func earlierSecrets(input runstore.OperationInput) earlier {
+func earlierSecrets(refs *references) earlier {
+	input := refs.input
 	updates := input.Operation.Action == plan.ActionUpdate
 	if !updates && input.Operation.Action != plan.ActionDelete || input.Nested() {
 		return earlier{}
 	}
-	before := entryOf(input)
-	e := earlier{stored: before.Properties, masked: jsonvalue.Contains(before.Properties, secret.Mask)}
-	if !e.masked && (!updates || !secret.HasReference(e.stored)) {
+	stored := refs.before.Properties
+	e := earlier{stored: stored, masked: jsonvalue.Contains(stored, secret.Mask), refs: refs}
+	if !e.masked && !secret.HasReference(stored) {
 		return earlier{}
 	}
-	// A custom resource's handler gets "***" as the previous value, and its message is the only account of its failure.
-	if updates && !provider.IsCustom(before.ResourceType) {
+	if updates {
 		e.replaced = replacedSecrets(input, e.stored)
 	}
 	return e
@@ -83,6 +85,9 @@ func (m redactingProvider) changeFailure(ctx context.Context, req provider.Reque
 	perr, failed := errors.AsType[*provider.Error](err)
 	if !failed || m.before.stored == nil {
 		return err
+	}
+	if provider.IsCustom(m.before.refs.before.ResourceType) {
+		return m.handlerFailure(ctx, req, perr)
 	}
 	quotesValues := !slices.Contains(aboutCaller, perr.Kind)
 	if !m.before.masked && (perr.Undecided || !quotesValues) {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -64,7 +66,7 @@ func TestAFailedUpdateDoesNotQuoteThePreviousValueOfASecret(t *testing.T) {
 		{name: "it is unchanged", stored: users(p("***")), sent: users(p("old")), same: []jsonvalue.Path{{"Users"}}, message: other, want: other},
 		{name: "it is kept", stored: p("***"), sent: p("***"), message: other, want: other},
 		{name: "a permission is missing", stored: p("***"), sent: p("new"), kind: provider.KindAccessDenied, message: other, want: other},
-		{name: "a handler has failed", typeName: "Custom::User", stored: p("***"), sent: p("new"), unread: unsupported, message: other, want: other},
+		{name: "a handler was not reached", typeName: "Custom::User", stored: p("***"), sent: p("new"), unread: unsupported, message: other, want: other},
 		{name: "the value of a reference can't be read", stored: p(reference), sent: object{}, unread: denied, message: other, want: other},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -85,6 +87,42 @@ func TestAFailedUpdateDoesNotQuoteThePreviousValueOfASecret(t *testing.T) {
 			_, err = redacting.Update(t.Context(), req)
 			if got, ok := errors.AsType[*provider.Error](err); !ok || got.Message != c.want || got.Code != failure.Code {
 				t.Errorf("got %v, want the code %s and the message %q", err, failure.Code, c.want)
+			}
+		})
+	}
+}
+
+// declinesDeletes is a provider whose deletes fail, or are skipped as those of a handler are.
+type declinesDeletes struct{ rejectsUpdates }
+
+func (d declinesDeletes) Delete(context.Context, provider.Request) (provider.Progress, error) {
+	if provider.FromHandler(d.failure) {
+		return provider.Progress{Done: true, Skipped: "not deleted: " + d.failure.Error(), SkippedFor: d.failure}, nil
+	}
+	return provider.Progress{}, d.failure
+}
+
+func TestAFailedDeleteDoesNotQuoteARotatedSecret(t *testing.T) {
+	for _, c := range []struct{ typeName, code, want string }{
+		{"AWS::Athena::WorkGroup", "Rejected", "*** is in use"},
+		{"Custom::User", provider.CodeHandlerFailed, withheldFromHandler},
+	} {
+		t.Run(c.typeName, func(t *testing.T) {
+			before, err := json.Marshal(&state.Resource{PhysicalID: "db", ResourceType: c.typeName, Properties: object{"P": reference}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionDelete, Type: c.typeName}, Before: before}
+			failure := &provider.Error{Kind: provider.KindFailed, Code: c.code, Message: "marker-old is in use"}
+			service := declinesDeletes{rejectsUpdates{failure: failure, live: object{"P": "marker-old"}}}
+			redacting, req, err := Vault{}.Reveal(t.Context(), service, input, provider.Request{Type: c.typeName})
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			progress, err := redacting.Delete(t.Context(), req)
+			if got := fmt.Sprint(progress.Skipped, err); !strings.Contains(got, c.want) || strings.Contains(got, "marker") {
+				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -21,6 +22,8 @@ type redactingProvider struct {
 	// hide names the top-level properties and attributes that are redacted completely when they are read back.
 	hide   map[string]bool
 	before earlier
+	// typeName is that of the resource.
+	typeName string
 	// physicalID is that of the resource which a response is about.
 	physicalID string
 }
@@ -36,21 +39,21 @@ func (m redactingProvider) Create(ctx context.Context, req provider.Request) (pr
 func (m redactingProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Update(ctx, req)
 	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
-	return m.progress(progress), m.changeFailure(ctx, req, err)
+	return m.progress(m.changeProgress(ctx, req, progress)), m.changeFailure(ctx, req, err)
 }
 
 // Delete implements provider.Provider.
 func (m redactingProvider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Delete(ctx, req)
 	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
-	return m.progress(progress), m.changeFailure(ctx, req, err)
+	return m.progress(m.changeProgress(ctx, req, progress)), m.changeFailure(ctx, req, err)
 }
 
 // Poll implements provider.Provider.
 func (m redactingProvider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	progress, err := m.Provider.Poll(ctx, req, h)
 	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
-	return m.progress(progress), m.changeFailure(ctx, req, err)
+	return m.progress(m.changeProgress(ctx, req, progress)), m.changeFailure(ctx, req, err)
 }
 
 // Read implements provider.Provider.
@@ -63,7 +66,11 @@ func (m redactingProvider) Read(ctx context.Context, req provider.Request) (prov
 
 func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	if !p.NoEcho { // the executor seals NoEcho attributes, and their readers need the real values
-		p.Attributes = m.read(p.Attributes)
+		returned := p.Attributes
+		p.Attributes = m.read(returned)
+		for _, name := range resourcetype.SecretsRead(m.typeName, m.expressions, returned) {
+			p.Attributes[name] = returned[name]
+		}
 	}
 	p.Effective = m.object(p.Effective)
 	p.Observed = m.read(p.Observed)
@@ -73,7 +80,7 @@ func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	p.Outstanding.Leaves = m.message(p.Outstanding.Leaves)
 	if p.Retrying != nil {
 		p.Retrying, _ = errors.AsType[*provider.Error](m.failure(p.Retrying))
-		if m.before.masked {
+		if m.before.masked && !provider.FromHandler(p.Retrying) {
 			p.Retrying.Message = withheld
 		}
 	}

@@ -35,11 +35,14 @@ func (vault Vault) sentDigests(ctx context.Context, in runstore.OperationInput, 
 func (vault Vault) RecordSent(ctx context.Context, in runstore.OperationInput, after *state.Resource) (warning string) {
 	after.SetResolved(vault.Sent(ctx, in, after.Properties))
 	after.Extensions.SentSecrets.Clear()
-	if vault.Vault == nil || vault.operation == nil || len(vault.operation.digested) == 0 || provider.IsCustom(after.ResourceType) {
+	if vault.Vault == nil || vault.operation == nil || len(vault.operation.digested) == 0 {
 		return ""
 	}
 
 	digests, err := vault.sentDigests(ctx, in, after.PhysicalID, vault.operation.digested)
+	if err != nil && provider.IsCustom(after.ResourceType) {
+		return "" // A handler gets all properties anyway. Without digests, only the message of its next failure is withheld.
+	}
 	if err != nil {
 		return "the next update won't notice a new value of a secret that the resource does not return: " + err.Error()
 	}

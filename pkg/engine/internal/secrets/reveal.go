@@ -72,11 +72,13 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	}
 
 	redactor := secret.NewRedactor(slices.Concat(known, refs.opened, refs.masked), refs.named)
-	before := earlierSecrets(input)
+	before := earlierSecrets(refs)
 	if redactor.Empty() && len(hide) == 0 && before.stored == nil {
 		return p, req, nil
 	}
-	return redactingProvider{Provider: p, redactor: redactor, expressions: input.Properties, named: refs.named, hide: hide, before: before}, req, nil
+	return redactingProvider{
+		Provider: p, redactor: redactor, expressions: input.Properties, named: refs.named, hide: hide, before: before, typeName: req.Type,
+	}, req, nil
 }
 
 // convertsValues reports whether a request goes to one of Slipway's own providers. A handler, a nested stack and CloudFormation get the

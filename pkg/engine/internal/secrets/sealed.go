@@ -42,6 +42,9 @@ func (vault Vault) sealAttributes(ctx context.Context, s addrs.StackRef, attribu
 
 // openAttributes decrypts the result of sealAttributes. It returns secret.ErrSealed if that is damaged or belongs to another key.
 func (vault Vault) openAttributes(ctx context.Context, s addrs.StackRef, stored string) (map[string]any, error) {
+	if stored == NoDigest {
+		return nil, secret.ErrKeyDenied // A diff without the key could not seal them either.
+	}
 	encrypted, err := base64.StdEncoding.DecodeString(stored)
 	if err != nil || vault.Vault == nil {
 		return nil, secret.ErrSealed

@@ -34,6 +34,7 @@ const (
 
 // driftProgress is what a drift run saves between its turns.
 type driftProgress struct {
+	// Report is masked whenever it is saved. With --show-values, the task's file has the unmasked one, encrypted.
 	Report tasks.DriftReport `json:"report"`
 	// Cursors record how far each stack has been read. The key is the stack's account, region and name.
 	Cursors map[string]*driftCursor `json:"places"`
@@ -68,6 +69,12 @@ func Drift(ctx context.Context, s *Session) error {
 	if err := cmp.Or(s.Input(&c.in), s.Memo(&c.driftProgress)); err != nil {
 		return err
 	}
+	if sealed := s.file.SealedReport; len(sealed) > 0 {
+		c.driftProgress.Report = tasks.DriftReport{}
+		if err := s.unseal(ctx, sealed, &c.driftProgress.Report); err != nil {
+			return err
+		}
+	}
 	stacks, err := c.reachable(ctx)
 	if err != nil {
 		return err
@@ -84,8 +91,28 @@ func Drift(ctx context.Context, s *Session) error {
 	} else {
 		s.Again(0)
 	}
+	concealed := c.conceal(ctx)
 	s.Report = c.driftProgress.Report
-	return err
+	return cmp.Or(err, concealed)
+}
+
+// conceal prepares the progress for a save. It masks the report, and encrypts the live text that the caller or a revert still needs.
+func (c *driftCheck) conceal(ctx context.Context) (err error) {
+	whole := c.driftProgress.Report
+	masked := whole.Masked()
+	c.driftProgress.Report = masked
+	if c.in.ShowValues && slices.ContainsFunc(masked.Stacks, func(s tasks.DriftStack) bool { return s.Masked }) {
+		if c.file.SealedReport, err = c.seal(ctx, whole); err != nil {
+			return err
+		}
+	}
+
+	for _, r := range c.Reverts {
+		if err := c.sealPrevious(ctx, r, masked.Stacks[r.Stack].Resources[r.Finding].Type); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ignoredTagsOf returns the saved list of each stack, together with the lists of the stacks around it. A parent must precede its nested

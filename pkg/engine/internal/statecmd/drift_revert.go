@@ -30,10 +30,26 @@ type revert struct {
 	Finding int              `json:"finding"`
 	Update  drift.Update     `json:"update"`
 	Handle  *provider.Handle `json:"handle,omitempty"`
+	// SealedPrevious has Update.Previous, encrypted, if that has live text which may be a secret.
+	SealedPrevious []byte `json:"sealedPrevious,omitempty"`
 	// Failures counts the failed attempts. Sent is true once an attempt has succeeded, and Looks counts the reads since then.
 	Failures int  `json:"failures,omitempty"`
 	Sent     bool `json:"sent,omitempty"`
 	Looks    int  `json:"looks,omitempty"`
+}
+
+// sealPrevious encrypts the live values of a revert if a report would mask any that the state lacks.
+func (c *driftCheck) sealPrevious(ctx context.Context, r *revert, typeName string) (err error) {
+	for name, live := range r.Update.Previous {
+		if _, masked := drift.MaskText(typeName, name, live); !masked || reflect.DeepEqual(live, r.Update.Desired[name]) {
+			continue
+		}
+		if r.SealedPrevious, err = c.seal(ctx, r.Update.Previous); err == nil {
+			r.Update.Previous = nil
+		}
+		return err
+	}
+	return nil
 }
 
 // revertAll advances the queued reverts by one step each. At most driftConcurrency of them are in progress at a time.
@@ -41,9 +57,15 @@ func (c *driftCheck) revertAll(ctx context.Context) error {
 	if len(c.Reverts) == 0 {
 		return nil
 	}
+	whole := c.driftProgress.Report
+	if err := c.conceal(ctx); err != nil {
+		return err
+	}
 	if err := c.Checkpoint(ctx); err != nil {
 		return err
 	}
+	c.driftProgress.Report = whole
+
 	var left []*revert
 	var waits []time.Duration
 	all := map[*Stack]map[string]drift.Subject{}
@@ -134,6 +156,11 @@ func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, 
 		return provider.Progress{}, redactor.Failure(err)
 	}
 	req.Previous = maps.Clone(r.Update.Previous)
+	if len(r.SealedPrevious) > 0 {
+		if err := c.unseal(ctx, r.SealedPrevious, &req.Previous); err != nil {
+			return provider.Progress{}, err
+		}
+	}
 	for name, value := range req.Previous {
 		if reflect.DeepEqual(value, r.Update.Desired[name]) {
 			req.Previous[name] = req.Properties[name]

@@ -111,7 +111,7 @@ func (w *versionedWorld) start(command runlog.Command, input any, dryRun bool) s
 func (w *versionedWorld) do(command runlog.Command, input any, dryRun bool, report any) string {
 	id := w.start(command, input, dryRun)
 	w.must(w.carry(id))
-	stored, err := statecmd.ReportOf(w.Context(), w.objects, id)
+	stored, err := statecmd.ReportOf(w.Context(), w.objects, nil, id)
 	w.must(err)
 	if len(stored.Body) > 0 {
 		w.must(json.Unmarshal(stored.Body, report))

@@ -246,10 +246,15 @@ func (s *Session) deliver(ctx context.Context) error {
 	if s.runner.Reports == nil || s.Request.From == "" || s.file.Delivered || ofRollout {
 		return nil
 	}
-	if err := s.runner.Reports.Finished(ctx, s.Request, s.file.Report); err != nil {
+	report, err := s.file.callersReport(ctx, s.Planner.Sealing.Vault, s.header.RunID)
+	if err != nil {
+		return err
+	}
+	if err := s.runner.Reports.Finished(ctx, s.Request, report); err != nil {
 		return err
 	}
 	s.file.Report = request.TaskReport{}
+	s.file.SealedReport = nil
 	s.file.Delivered = true
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -89,16 +90,13 @@ func Scrub(ctx context.Context, s *Session) error {
 	return nil
 }
 
-// minSearchedLength is the length from which a secret is searched for everywhere. A shorter one may be a common word, like "postgres".
-const minSearchedLength = 12
-
 // scrubbing is the scrub of one stack.
 type scrubbing struct {
 	*Session
 	stack   *Stack
 	wanted  planner.Wanted
 	outputs map[string]any
-	// known maps the secrets of all stacks that have minSearchedLength to their placeholders. redactor replaces those secrets.
+	// known maps the secrets of all stacks that have secrets.MinSearchedLength to their placeholders. redactor replaces those secrets.
 	known    map[string]string
 	redactor *secret.Redactor
 }
@@ -122,8 +120,14 @@ func (c *scrubbing) collectSecrets(ctx context.Context) error {
 			"Scrub it with the app that it was deployed from.")[0])
 	}
 	note := func(value, placeholder string) {
-		if len(value) >= minSearchedLength && c.known[value] == "" {
+		if len(value) >= secrets.MinSearchedLength && c.known[value] == "" {
 			c.known[value] = placeholder
+		}
+	}
+	if found := c.wanted.Concealment; found != nil {
+		found.Apply(st.Working)
+		for _, value := range found.Values() {
+			note(value, secret.Mask)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
@@ -255,6 +259,7 @@ func (c *scrubbing) resource(ctx context.Context, id string, r *state.Resource) 
 
 func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 	l := c.stack.Working
+	stored := cmp.Or(l.Persisted, l.Record) // The plan may have concealed secrets in l.Record already.
 	note := func(id string, r *state.Resource, fields []string) {
 		if len(fields) == 0 {
 			return
@@ -267,7 +272,8 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 	}
 	one := func(id string, r *state.Resource) { note(id, r, c.resource(ctx, id, r)) }
 	for _, id := range slices.Sorted(maps.Keys(l.Record.Resources)) {
-		one(id, l.Record.Resources[id])
+		r := l.Record.Resources[id]
+		note(id, r, collections.SortUnique(append(c.resource(ctx, id, r), changedFields(stored.Resources[id], r)...)))
 	}
 	for _, o := range l.Record.Orphans {
 		one(o.LogicalID, o.Resource)
@@ -278,7 +284,7 @@ func (c *scrubbing) scrub(ctx context.Context) (edits []tasks.Edit, err error) {
 	for _, old := range l.Cleanup {
 		one(old.LogicalID, old.Resource)
 	}
-	if outputs := c.replace(ctx, c.outputs, l.Record.Outputs, ignoreFound); !reflect.DeepEqual(outputs, l.Record.Outputs) {
+	if outputs := c.replace(ctx, c.outputs, l.Record.Outputs, ignoreFound); !reflect.DeepEqual(outputs, stored.Outputs) {
 		l.Record.Outputs = outputs
 		l.Record.DropOutputDetails()
 		note("", nil, []string{"outputs"})

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // taskFile is the content of slipway/runs/{id}/task.json, which records the progress of a task.
@@ -28,6 +29,8 @@ type taskFile struct {
 
 	Memo   json.RawMessage    `json:"memo,omitempty"`
 	Report request.TaskReport `json:"report,omitzero"`
+	// SealedReport is the encrypted body that the caller gets in place of that of Report, if there is one.
+	SealedReport []byte `json:"sealedReport,omitempty"`
 	// Delivered is true once the report has been sent to the caller.
 	Delivered   bool             `json:"delivered,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
@@ -76,11 +79,11 @@ func (f *taskFile) result() runlog.Result {
 	return runlog.ResultSucceeded
 }
 
-// ReportOf returns the report of a run. The report is empty if the run has produced none.
-func ReportOf(ctx context.Context, objects objectstore.Store, runID string) (request.TaskReport, error) {
+// ReportOf returns the caller's report of a run. The report is empty if the run has produced none.
+func ReportOf(ctx context.Context, objects objectstore.Store, vault *secret.Vault, runID string) (request.TaskReport, error) {
 	f, err := readTaskFile(ctx, objects, runstore.TaskKey(runID))
 	if err != nil {
 		return request.TaskReport{}, err
 	}
-	return f.Report, nil
+	return f.callersReport(ctx, vault, runID)
 }
