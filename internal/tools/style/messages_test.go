@@ -25,6 +25,8 @@ var readOtherWords = []string{
 	"diagnosis.assetStorage", "diagnosis.deniedAsPublic", "diagnosis.permission", "eventual.Says", "input.Explain",
 	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migration.failed",
 	"resourcetype.FixedLimitAdvice", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",
+	// the error of a custom resource's handler
+	"secrets.handlerFailure",
 	// the events of a user's log
 	"evidence.invocationsOf", "evidence.isForAnother", "evidence.linesOf", "evidence.matches", "evidence.names",
 }
@@ -36,13 +38,13 @@ var readNames = []string{
 	// a name, an ARN or a value
 	"constructnames.References", "constructnames.reword", "diagnosis.leadOf", "durable.cause", "planner.causes", "secrets.maskWord", "views.warningText",
 	"secret.Text", "secret.replace", "texts.Covers",
-	"constructnames.Message", "constructnames.wholeForLabel",
+	"constructnames.Message", "constructnames.wholeForLabel", "diagnosis.sourceOf",
 	// a value of a saved plan, which is never reworded
 	"planview.access",
 	// a rollout's reason, which is a code
 	"durable.auditOfRevert", "durable.causeOf", "eventlog.HasReason", "spec.Code", "views.flowDiagnostic",
 	// the same message
-	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "executor.reportWait",
+	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "executor.reportWait", "secrets.changeProgress",
 }
 
 // readStarlark lists the functions that keep a mistake in a flow from being shown twice. They recognize it by the words of the Starlark
