@@ -29,8 +29,8 @@ use "slipway diff". To deploy whenever a file changes, use "slipway watch".
 
 STACK is a stack name, a construct path ("Prod/Web") or a glob over either ("Prod/*"). The stacks that it depends on
 are deployed too. An app with a single stack needs no name. The name of a Stage, such as Dev, selects its stacks,
-and "!Name" excludes a stack or a Stage. Unlike in cdk, --all and
-"*" include the stacks of Stages. They leave out only the Stages of pipelines, and "**" includes those too.`,
+and "!Name" excludes a stack or a Stage. --all and "*" are refused if they would select several Stages, or a Stage
+and top-level stacks. They leave out the Stages of pipelines. "**" selects every stack.`,
 		Example: `  # Deploy the only stack of the app
   slipway deploy --local
 

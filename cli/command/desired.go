@@ -42,7 +42,8 @@ func (f *desiredFlags) prepare(fs *pflag.FlagSet, args []string) (err error) {
 	if err := checkAllowChange(f.given.AllowChange); err != nil {
 		return err
 	}
-	f.given.Group, f.given.Context, err = resolveGroup(f.given, fs, &f.app, f.selection.All && len(args) == 0)
+	wholeApp := (f.selection.All && len(args) == 0) || assembly.IsEverything(args)
+	f.given.Group, f.given.Context, err = resolveGroup(f.given, fs, &f.app, wholeApp)
 	return err
 }
 
@@ -55,6 +56,10 @@ func (f *desiredFlags) prepareDeploy(inv *invocation, args []string) (err error)
 		return err
 	}
 	inv.global.deploys = true
+	// A rehearsal changes nothing, and a preview changes only its own stacks.
+	if inv.cmd.Name() != "rehearse" && !inv.cmd.Flags().Changed("preview") {
+		f.selection.stages = assembly.OneStage
+	}
 	return f.prepare(inv.cmd.Flags(), args)
 }
 
@@ -62,6 +67,9 @@ func (f *desiredFlags) prepareDeploy(inv *invocation, args []string) (err error)
 func (f *desiredFlags) deployOf(ctx context.Context, b *backend, args []string, app cdkapp.Flags) (*change, error) {
 	d, err := b.desired(ctx, args, app, f.selection, f.values)
 	if err != nil {
+		return nil, err
+	}
+	if err := b.checkPrunesWholeApp(ctx, f.given.Group, d.asm, args); err != nil {
 		return nil, err
 	}
 	home := addrs.StackRef{Account: b.selector.Home.Account, Region: b.selector.Home.Region}
@@ -125,7 +133,7 @@ func (b *backend) desired(ctx context.Context, args []string, app cdkapp.Flags, 
 		}
 	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
-	if d.stacks, err = b.selector.ChooseWithStages(ctx, d.asm, args, opts); err != nil {
+	if d.stacks, err = b.selector.ChooseWithStages(ctx, d.asm, args, opts, selection.stages); err != nil {
 		return d, markIfOtherEnvironment(err, b.selector, args)
 	}
 	if err = b.checkNotMoved(ctx, d.asm, d.stacks); err != nil {

@@ -69,7 +69,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 	}
 	// Annotations apply only to deploying the templates, so destroy ignores them.
 	opts := assembly.SelectOptions{All: f.selection.All, Exclusively: f.selection.Exclusively, Dependents: true}
-	if stacks, err = b.selector.ChooseWithStages(ctx, asm, patterns, opts); err != nil {
+	if stacks, err = b.selector.ChooseWithStages(ctx, asm, patterns, opts, assembly.NoStage); err != nil {
 		return nil, nil, err
 	}
 	return asm, stacks, b.checkNotMoved(ctx, asm, stacks)

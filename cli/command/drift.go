@@ -142,7 +142,11 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 		if err != nil {
 			return nil, err
 		}
-		return b.selector.ChooseStacks(ctx, asm, nil, assembly.SelectOptions{All: several})
+		stacks, err := b.selector.ChooseStacks(ctx, asm, nil, assembly.SelectOptions{All: several})
+		if err == nil && f.All && changes {
+			err = locate.RefuseSeveralStages(stacks)
+		}
+		return stacks, err
 	}
 
 	states := locate.StatesOf(b.plane)
@@ -172,6 +176,8 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 		return nil, refusal("stack_not_deployed", "no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !several:
 		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks or their Stage. `slipway state list` shows them.")
+	case f.All && changes:
+		return stacks, b.addresses.RefuseSeveralStages(stacks)
 	}
 	return stacks, nil
 }

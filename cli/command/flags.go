@@ -181,6 +181,8 @@ type selectionFlags struct {
 	Exclusively bool
 	// otherAccounts is true if --account does not exclude the stacks of other accounts from the selection. The scrub command sets it.
 	otherAccounts bool
+	// stages limits what --all and '*' may select.
+	stages assembly.StageRule
 	// oneStack is true for a command that takes one stack, and therefore no Stage.
 	oneStack bool
 	// patterns, if set, returns the patterns that select the stacks, for a command that has to see the app first.

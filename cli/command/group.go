@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
@@ -45,10 +46,27 @@ func resolveGroup(given option.Given, fs *pflag.FlagSet, app *cdkapp.Flags, whol
 		return group, "", err
 	}
 	if group.Prune && !wholeApp {
-		return group, "", usage("--prune needs all stacks of the app", "Pass --all, and name no stack. Or leave out --prune, and remove a stack with `slipway destroy STACK`.")
+		return group, "", pruneNeedsWholeApp()
 	}
 	values, err := synth.ParseContext(app.Context)
 	return group, stackgroup.ContextDigest(values), err
+}
+
+func pruneNeedsWholeApp() error {
+	return usage("--prune needs all stacks of the app",
+		"Pass --all, or '**' if the app has Stages, and name no stack. Or leave out --prune, and remove a stack with `slipway destroy STACK`.")
+}
+
+// checkPrunesWholeApp refuses --prune with an exclusion, because it would still destroy the stacks that have left an excluded Stage. The
+// Stages of pipelines may be excluded, because --all leaves them out too.
+func (b *backend) checkPrunesWholeApp(ctx context.Context, group stackgroup.Spec, asm *assembly.Assembly, args []string) error {
+	if !group.Prune {
+		return nil
+	}
+	if !assembly.ExcludesOnlyPipelines(asm, b.selector.ExpandStages(ctx, asm, args), b.selector.WithDefaultEnvironment(assembly.SelectOptions{})) {
+		return pruneNeedsWholeApp()
+	}
+	return nil
 }
 
 // groupSetting returns the group that is configured in cdk.json, or "".

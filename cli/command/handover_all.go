@@ -18,7 +18,7 @@ import (
 
 func handoverAllFlag(cmd *cobra.Command, in *tasks.HandoverInput) {
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&in.All, "all", false, "all stacks of the app, including those of every Stage")
+		fs.BoolVar(&in.All, "all", false, "all stacks of the app")
 	})
 }
 
@@ -37,7 +37,7 @@ func handOver(ctx context.Context, inv *invocation, f ownershipFlags, args []str
 	}
 	defer b.close(&err)
 
-	d, err := b.desired(ctx, args, f.app, selectionFlags{All: in.All, Exclusively: true, oneStack: forOne}, f.values)
+	d, err := b.desired(ctx, args, f.app, selectionFlags{All: in.All, Exclusively: true, oneStack: forOne, stages: assembly.OneStage}, f.values)
 	switch {
 	case err != nil:
 		return err

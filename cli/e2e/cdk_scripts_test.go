@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"maps"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/command"
@@ -34,4 +35,27 @@ func TestDriftWithoutANameChecksTheStacksOfTheApp(t *testing.T) {
 	w.expect(command.ExitDone, "drift --fail", "Dev-Api", "Dev-Data", "Prod-Data", "this app does not deploy: "+atHome+"Other")
 	w.expect(command.ExitFailed, "drift --revert --yes", "Name the stacks or their Stage")
 	w.expect(command.ExitFailed, "drift --revert --yes --app "+w.app, "none was named")
+}
+
+func TestAllDoesNotChangeSeveralStages(t *testing.T) {
+	w := newStagedWorld(t)
+	w.synthStages("Jobs", 60)
+	before := w.production()
+
+	for _, line := range []string{
+		"deploy --all --yes", "deploy * --yes", "deploy --all --dry-run", "plan --all -o plan.json", "destroy --all --force",
+		"destroy --all !Dev --force", "export --all --yes", "migrate --all --yes", "drift --all --revert --yes",
+		"drift --all --accept --yes --app " + w.app,
+	} {
+		w.expect(command.ExitFailed, line, "selecting all stacks would reach the Stage", "in place of --all")
+	}
+
+	if !maps.Equal(w.production(), before) {
+		t.Error("a refused command has changed production")
+	}
+	w.expect(command.ExitDone, "diff --all", "Prod-Data")
+	w.expect(command.ExitDone, "deploy --all !Prod --yes", "Dev-Data", "!Prod-Data")
+	w.expect(command.ExitDone, "drift --revert --yes Dev/Data Dev/Api Prod/Data Prod/Api")
+	w.expect(command.ExitDone, "destroy ** --force")
+	w.wantStacks()
 }

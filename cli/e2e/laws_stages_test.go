@@ -59,7 +59,7 @@ func newStagedWorld(t *testing.T, inCloudFormation ...string) stagedWorld {
 	t.Chdir(w.dir)
 
 	templates := w.synthStages("Jobs", 30)
-	w.expect(command.ExitDone, "deploy --all --yes")
+	w.expect(command.ExitDone, "deploy ** --yes")
 
 	resources, err := advice.Resources(t.Context(), w.plane)
 	if err != nil {
@@ -212,7 +212,7 @@ func TestAnEntryKeepsTheResourceOfAStageThatLags(t *testing.T) {
 	w := stagedWorld{groupWorld: openGroupWorld(t)}
 	t.Chdir(w.app)
 	w.synthStages("Jobs", 30)
-	w.expect(command.ExitDone, "deploy --all --yes")
+	w.expect(command.ExitDone, "deploy ** --yes")
 	w.synthStages("Jobs", 60)
 	w.expect(command.ExitDone, "deploy Dev --yes")
 	w.synthStages("Tasks", 60)

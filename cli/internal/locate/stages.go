@@ -53,66 +53,71 @@ func (sel *Selector) mayBeDeployed(ctx context.Context, name string) bool {
 
 // ChooseWithStages is like ChooseStacks, but also applies the rules for CDK Stages.
 //
-// In the CDK CLI, --all and '*' select only top-level stacks. Slipway also selects the stacks inside Stages, and tells the user about this
-// difference. It leaves out a Stage that belongs to a pipeline, unless Slipway has already deployed that Stage. The destroy command leaves
-// it out even then.
-func (sel *Selector) ChooseWithStages(ctx context.Context, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
+// In the CDK CLI, --all and '*' select only top-level stacks. Slipway also selects the stacks inside Stages, as far as rule allows that. It
+// leaves out a Stage that belongs to a pipeline, unless Slipway has already deployed that Stage. The destroy command leaves it out even then.
+func (sel *Selector) ChooseWithStages(
+	ctx context.Context, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions, rule assembly.StageRule,
+) ([]*assembly.Stack, error) {
 	asm.AssignAccount(sel.Scope.Account)
-	implied := impliedStacks(asm, patterns, sel.WithDefaultEnvironment(opts))
-	pipelines := asm.PipelineStages()
-	ofPipeline := slices.DeleteFunc(slices.Clone(implied), func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) })
-	var kept []string
-	if len(ofPipeline) > 0 && !opts.Dependents {
-		deployed, err := sel.DeployedWithNames(ctx, ofPipeline)
-		if err != nil {
-			return nil, err
-		}
-		kept = stagesOf(ofPipeline, func(s *assembly.Stack) bool { return IsAmong(deployed, TargetOf(s, sel.Home)) })
+	leftOut, err := sel.leftToPipelines(ctx, asm, patterns, opts)
+	if err != nil {
+		return nil, err
 	}
-	leftOut := stagesOf(ofPipeline, func(s *assembly.Stack) bool { return !slices.Contains(kept, s.Stage()) })
-	patterns = slices.Clone(patterns)
-	for _, s := range ofPipeline {
-		if slices.Contains(leftOut, s.Stage()) {
-			patterns = append(patterns, "!"+s.ID)
-		}
+	patterns = slices.Concat(patterns, assembly.Excluding(asm, leftOut))
+
+	inAccount := sel.WithDefaultEnvironment(opts)
+	inAccount.Account = sel.Scope.Account
+	if refused, explicit := rule.Check(asm, patterns, inAccount); refused != nil {
+		refused.Next = adviceForStages(explicit)
+		return nil, diag.Diagnostics{*refused}
 	}
-	if len(leftOut) > 0 {
-		sel.Streams.Notice("Leaving out the Stages that belong to a pipeline: %s. '**' or '%s/*' selects them.", strings.Join(leftOut, ", "), leftOut[0])
-	}
-	if len(kept) > 0 {
-		sel.Streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Code: "pipeline_stage_selected", Summary: "the selection includes Stages that belong to a pipeline: " + strings.Join(kept, ", "),
-			Detail: "Slipway has deployed them before; the cdk command would leave them out", Next: "Add '!" + kept[0] + "/**' to leave a Stage out.",
-		}})
-	}
-	if others := stagesOf(implied, func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) }); len(others) > 0 {
-		sel.Streams.Notice("Including the stacks of these Stages, which the cdk command would leave out: %s. '!%s/**' leaves one out.", strings.Join(others, ", "), others[0])
+
+	if stages := assembly.StagesOf(leftOut); len(stages) > 0 {
+		sel.Streams.Notice("Leaving out the Stages that belong to a pipeline: %s. '**' or '%s/*' selects them.", strings.Join(stages, ", "), stages[0])
 	}
 	return sel.ChooseStacks(ctx, asm, patterns, opts)
 }
 
-// impliedStacks returns the stacks inside Stages that are selected only implicitly: by --all, by '*', or by a list of patterns that are
-// all exclusions. It ignores invalid patterns, because the actual stack selection reports them.
-func impliedStacks(asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) []*assembly.Stack {
-	named := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return p == "*" || strings.HasPrefix(p, "!") })
-	if !opts.All && len(patterns) == 0 {
-		return nil
-	}
-	opts.Exclusively = true
-	selected, _, _ := assembly.Select(asm, patterns, opts)
-	var explicit []*assembly.Stack
-	if len(named) > 0 {
-		explicit, _, _ = assembly.Select(asm, named, opts)
-	}
-	return slices.DeleteFunc(selected, func(s *assembly.Stack) bool { return s.Stage() == "" || slices.Contains(explicit, s) })
+func adviceForStages(explicit []string) string {
+	return "Name the Stages or stacks that you mean. To select all of these, pass " + strings.Join(collections.Map(explicit, texts.ForShell), " ") +
+		" in place of --all or '*'."
 }
 
-// stagesOf returns the Stages in which at least one stack satisfies the predicate.
-func stagesOf(stacks []*assembly.Stack, meets func(*assembly.Stack) bool) (paths []string) {
-	for _, s := range stacks {
-		if meets(s) && !slices.Contains(paths, s.Stage()) {
-			paths = append(paths, s.Stage())
-		}
+// leftToPipelines returns the stacks that an implicit selection leaves out, because their Stage belongs to a pipeline.
+func (sel *Selector) leftToPipelines(ctx context.Context, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
+	pipelines := asm.PipelineStages()
+	implied := assembly.ImpliedStacks(asm, patterns, sel.WithDefaultEnvironment(opts))
+	ofPipeline := slices.DeleteFunc(implied, func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) })
+	if len(ofPipeline) == 0 || opts.Dependents {
+		return ofPipeline, nil
 	}
-	return paths
+
+	deployed, err := sel.DeployedWithNames(ctx, ofPipeline)
+	if err != nil {
+		return nil, err
+	}
+	kept := assembly.StagesOf(slices.DeleteFunc(slices.Clone(ofPipeline), func(s *assembly.Stack) bool { return !IsAmong(deployed, TargetOf(s, sel.Home)) }))
+	return slices.DeleteFunc(ofPipeline, func(s *assembly.Stack) bool { return slices.Contains(kept, s.Stage()) }), nil
+}
+
+// RefuseSeveralStages applies assembly.OneStage to the stacks that --all has selected for a command that finds them in the state. Its advice
+// names each stack, because a glob would also match those of other apps. It refuses nothing if the command has not run the app.
+func (book *Addresses) RefuseSeveralStages(stacks []*assembly.Stack) error {
+	if book.addressed == nil {
+		return nil
+	}
+
+	targets := collections.Map(stacks, func(s *assembly.Stack) addrs.StackRef { return TargetOf(s, book.Home) })
+	declared := slices.DeleteFunc(slices.Clone(book.addressed.stacks), func(s *assembly.Stack) bool { return !IsAmong(targets, TargetOf(s, book.Home)) })
+	return RefuseSeveralStages(declared)
+}
+
+// RefuseSeveralStages is like Addresses.RefuseSeveralStages, for stacks of the app.
+func RefuseSeveralStages(stacks []*assembly.Stack) error {
+	refused, _ := assembly.OneStage.Check(&assembly.Assembly{Stacks: stacks}, nil, assembly.SelectOptions{All: true})
+	if refused == nil {
+		return nil
+	}
+	refused.Next = adviceForStages(collections.Map(stacks, func(s *assembly.Stack) string { return s.DisplayName }))
+	return diag.Diagnostics{*refused}
 }

@@ -91,7 +91,7 @@ var stories = map[string]func(*session){
 	},
 	"a group loses a stack": func(s *session) {
 		all := func(flags ...string) {
-			s.run(append([]string{"deploy", "--all", "--app", s.app, "--yes", "--json"}, flags...)...)
+			s.run(append([]string{"deploy", "**", "--app", s.app, "--yes", "--json"}, flags...)...)
 		}
 		s.useStacks(one("Data", table("Table", "a", "")), reader(queue("Queue", "")))
 		all("--group=shop")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
@@ -62,8 +63,7 @@ func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 		return request.Request{}, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit",
 			"Use the output of `git rev-parse HEAD`.")
 	}
-	patterns := collections.Map(o.Stacks, func(pattern string) string { return assembly.ExpandStage(asm.Stacks, pattern) })
-	stacks, _, err := assembly.Select(asm, patterns, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
+	stacks, err := o.selectStacks(asm)
 	if err != nil {
 		return request.Request{}, err
 	}
@@ -103,6 +103,21 @@ func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 		}
 	}
 	return req, nil
+}
+
+// selectStacks returns the stacks that an upload deploys. Like a deploy with --all, it must not reach several Stages without naming them.
+func (o Options) selectStacks(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+	patterns := collections.Map(o.Stacks, func(pattern string) string { return assembly.ExpandStage(asm.Stacks, pattern) })
+	opts := assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively}
+
+	if refused, explicit := assembly.OneStage.Check(asm, patterns, opts); refused != nil && !o.Options.Group.Preview {
+		list := strings.Join(collections.Map(explicit, strconv.Quote), ", ")
+		refused.Next = `Name the Stages or stacks that you mean in "stacks" of ` + upload.OptionsFile + `. To select all of these, write "stacks": [` + list + "]."
+		return nil, diag.Diagnostics{*refused}
+	}
+
+	stacks, _, err := assembly.Select(asm, patterns, opts)
+	return stacks, err
 }
 
 // checkRoot rejects an archive that does not have the cloud assembly at its root.

@@ -149,7 +149,8 @@ func (s Submission) Encode() ([]byte, error) {
 // is uploaded to an inbox (an S3 prefix where every upload starts a deploy).
 type Options struct {
 	Version int `json:"version"`
-	// Stacks selects stacks by name, path or glob, like the arguments of `slipway deploy`. If it is empty, all stacks are deployed.
+	// Stacks selects stacks by name, path or glob, like the arguments of `slipway deploy`. If it is empty, all stacks are deployed,
+	// unless they are in several Stages, or in a Stage and outside it.
 	Stacks []string `json:"stacks,omitempty"`
 	// Exclusively deploys only the selected stacks, without their dependencies.
 	Exclusively bool                         `json:"exclusively,omitempty"`
