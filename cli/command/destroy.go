@@ -29,6 +29,9 @@ func newDestroy(inv *invocation) *cobra.Command {
 dependency order. Stacks that depend on a named stack are destroyed too. To stop managing resources without
 deleting them, use "slipway orphan" or "slipway state rm".
 
+A stack that another stack still reads is not destroyed. --exclusively overrides that for Fn::GetStackOutput, but not
+for an import. --all and "*" are refused if they would select a Stage. Name the Stage, or pass "**".
+
 To destroy a stack that is no longer in the app, give its name. Slipway then works from the state alone, and needs no
 app. --from-state skips an app that no longer synthesizes.
 
@@ -73,6 +76,7 @@ func runDestroy(ctx context.Context, inv *invocation, f *destroyFlags, args []st
 	flags := inv.cmd.Flags()
 	c.ignoresDeleteRetained = f.given.DeleteRetained && flags.Changed("delete-retained") && !simulated
 	c.options.DeleteRetained = f.given.DeleteRetained && simulated
+	c.options.IgnoreWeakReaders = f.selection.Exclusively
 	switch preview, group := flags.Changed("preview"), flags.Changed("group"); {
 	case preview && group:
 		return usage("--preview and --group exclude each other", "A preview is a group of its own.")

@@ -139,26 +139,65 @@ func TestAFailedFirstReadCountsUntilItIsRolledBack(t *testing.T) {
 	w.expect(0, deployAll)
 	w.synth("Events", events, "Api", templateWith(valueUser(k.read("Events", "Topic")), failsAtLast))
 	w.expect(1, deployAll+" --no-rollback")
-	w.expect(0, "destroy Events --from-state --dry-run", "stack Api still uses Events")
+	w.expect(1, "destroy Events --from-state --dry-run", "stack Api still uses Events")
 	w.expect(0, "rollback Api --yes")
 	w.expect(0, "destroy Events --from-state --dry-run", "!Api")
 }
 
-func TestADestroyNamesItsWeakReadersAndGoesAhead(t *testing.T) {
+func TestAStackWithAWeakReaderIsDestroyedOnlyExclusively(t *testing.T) {
 	k := referenceKind{weak: true}
 	reader := templateWith(valueUser(inBase64(k.read("Events", "Topic"))))
-	for name, command := range map[string]string{
-		"a destroy": "destroy Events --from-state --yes", "a destroy with JSON": "destroy Events --from-state --yes --json", "an empty stack": deployEvents,
+	for name, c := range map[string]struct {
+		app     []string
+		command string
+	}{
+		"a destroy":      {[]string{"Other", oneQueue}, "destroy Events --from-state --yes"},
+		"an empty stack": {[]string{"Events", `{}`, "Api", reader}, deployEvents},
+		"a prune":        {[]string{"Other", oneQueue}, "deploy --all --yes --group events --prune"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGroupWorld(t)
-			w.synth("Events", k.publishing("Events", "Topic", topicCalled("Topic", "old")), "Api", reader)
-			w.expect(0, deployAll)
-			w.synth("Events", `{}`, "Api", reader)
-			w.expect(0, command, "stack Api still uses Events", "OutTopic")
-			w.wantStacks("Api")
+			w.synth("Events", k.publishing("Events", "Topic", topicCalled("Topic", "old")), "Api", reader, "Other", oneQueue)
+			w.expect(0, "deploy Events Other --yes --group events")
+			w.expect(0, "deploy Api --exclusively --yes")
+			w.synth(c.app...)
+
+			w.expect(1, c.command, "stack Api still uses Events", "OutTopic")
+			w.wantStacks("Api", "Events", "Other")
+
+			w.expect(0, w.advised(1, c.command, "--exclusively")+" --yes --app "+w.app, "stack Api still uses Events")
+			w.wantStacks("Api", "Other")
 		})
 	}
+}
+
+func TestAWeakReaderInAPreviewDoesNotStopADestroy(t *testing.T) {
+	w := newGroupWorld(t)
+	k := referenceKind{weak: true}
+	w.synth("Events", k.publishing("Events", "Topic", topicCalled("Topic", "old")))
+	w.expect(0, deployAll)
+	w.synth("Api-pr-1", templateWith(valueUser(inBase64(k.read("Events", "Topic")))))
+	w.expect(0, deployAll+" --preview pr-1")
+
+	w.expect(0, "destroy Events --from-state --yes", "!still uses")
+
+	w.wantStacks("Api-pr-1")
+}
+
+func TestStacksThatReadEachOtherWeaklyAreDestroyedTogether(t *testing.T) {
+	w := newGroupWorld(t)
+	k := referenceKind{weak: true}
+	topic := topicCalled("Topic", "one")
+	api := k.publishing("Api", "Topic", topicCalled("Topic", "two"), valueUser(k.read("Events", "Topic")))
+	w.synth("Events", k.publishing("Events", "Topic", topic), "Api", api)
+	w.expect(0, deployAll)
+	reads := `"Log": {"Type": "AWS::Logs::LogGroup", "Properties": {"Tags": [{"Key": "api", "Value": ` + k.read("Api", "Topic") + `}]}}`
+	w.synth("Events", k.publishing("Events", "Topic", topic, reads), "Api", api)
+	w.expect(0, deployEvents)
+
+	w.expect(0, "destroy --all --yes --app "+w.app)
+
+	w.wantStacks()
 }
 
 func TestAReplacementThatDeletesFirstNamesItsWeakReaders(t *testing.T) {

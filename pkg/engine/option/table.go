@@ -134,7 +134,7 @@ var Table = []Option{
 			Usage: "put the stacks into the group `NAME` (context.slipway.group in cdk.json)",
 		}, {
 			Name: "prune", Commands: planning, Selects: true, Into: func(g *Given) any { return &g.Group.Prune },
-			Usage: "with --all: destroy the stacks of the group that the app no longer has",
+			Usage: "with --all or '**': destroy the stacks of the group that the app no longer has",
 		}, {
 			Name: "change-group", Commands: planning, Selects: true, Into: func(g *Given) any { return &g.Group.Change },
 			Usage: "take the stacks out of the group that they belong to",
@@ -227,6 +227,7 @@ var Table = []Option{
 		Key: "deleteRetained", Guard: "deleteRetained",
 		Flags: []Flag{{Name: "delete-retained", Commands: only("destroy"), Default: true, Usage: "with --local: also delete resources with DeletionPolicy: Retain"}},
 	},
+	{Key: "ignoreWeakReaders", Harmless: ofCommand},
 	{
 		Key: "revertFailed", Harmless: ofCommand,
 		Flags: []Flag{{Name: "revert-failed", Commands: only("rollback"), Usage: "also revert partial changes of the operations that failed"}},

@@ -48,6 +48,8 @@ type Options struct {
 	RemoveProtection bool `json:"removeProtection,omitempty"`
 	// DeleteRetained makes a destroy also delete the resources that the templates retain. A simulated account has no use for them.
 	DeleteRetained bool `json:"deleteRetained,omitempty"`
+	// IgnoreWeakReaders lets a destroy go ahead although other stacks read its outputs with Fn::GetStackOutput.
+	IgnoreWeakReaders bool `json:"ignoreWeakReaders,omitempty"`
 	// Wait sets how long creates and updates wait for their resources to stabilize.
 	Wait provider.WaitMode `json:"wait,omitempty"`
 	// SkipFinalSnapshot deletes resources without the final snapshot that a Snapshot policy requires.

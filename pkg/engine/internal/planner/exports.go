@@ -58,7 +58,7 @@ func (c *comparison) checkExportOwners(ctx context.Context) (diag.Diagnostics, e
 // checkExportClaims refuses an export that moves between stacks of the deployment if its owner does not give it up.
 func (d *deployment) checkExportClaims() diag.Diagnostics { return d.earlier.OpenClaims() }
 
-// checkImporters refuses to destroy a stack whose exports are imported.
+// checkImporters refuses to destroy a stack that another stack reads.
 func (c *planning) checkImporters(ctx context.Context) (diag.Diagnostics, error) {
 	return c.Exports.GuardDestroy(ctx, c.req, nil)
 }

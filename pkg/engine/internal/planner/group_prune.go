@@ -47,9 +47,9 @@ func (planner Planner) planPruned(ctx context.Context, at situation, req request
 	return plans, diags, err
 }
 
-// checkPrunedExports refuses to prune a stack whose exports are imported, and warns of its other readers.
+// checkPrunedExports refuses to prune a stack that a stack outside the deployment reads.
 func (d *deployment) checkPrunedExports(ctx context.Context) (diag.Diagnostics, error) {
-	return d.Exports.GuardRemoval(ctx, d.req.Stacks[deployedCount(d.req.Stacks):], d.req.Stacks, OtherAccounts(d.req, d.plans))
+	return d.Exports.GuardRemoval(ctx, d.req, d.req.Stacks[deployedCount(d.req.Stacks):], OtherAccounts(d.req, d.plans))
 }
 
 // checkPruned refuses to prune a stack whose outputs another stack still reads, or that the plan which was shown does not have.

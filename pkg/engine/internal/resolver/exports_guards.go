@@ -7,10 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -218,54 +216,6 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 	return diags, nil
 }
 
-// GuardDestroy is GuardRemoval for the stacks of a destroy (docs/maintainers/state-format.md#outputs-and-exports). It returns nothing for
-// other commands.
-func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request, others OtherAccounts) (diag.Diagnostics, error) {
-	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
-		return nil, nil
-	}
-	return g.GuardRemoval(ctx, req.Stacks, req.Stacks, others)
-}
-
-// GuardRemoval reports the readers of removed stacks that are not among the stacks of the deployment. An importer is an error. A weak
-// reader is a warning, because CloudFormation does not protect it either.
-func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []request.Stack, others OtherAccounts) (diag.Diagnostics, error) {
-	g.States = g.States.ListingOnce()
-	var diags diag.Diagnostics
-	for _, s := range removed {
-		readers, unread, err := g.readers(ctx, s.State(), others[s.StackRef])
-		if err != nil {
-			return nil, err
-		}
-		diags = append(diags, warnUnread(s, unread)...)
-		outputs := map[string][]string{}
-		stacks := map[string]addrs.StackRef{}
-		for _, r := range readers {
-			output, weak := crossstack.ParseOutput(r.Name)
-			switch {
-			case r.idAmong(deployment) != "":
-			case weak:
-				outputs[r.Label(s.StackRef)] = append(outputs[r.Label(s.StackRef)], output.Name)
-				stacks[r.Label(s.StackRef)] = r.Stack
-			default:
-				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, Code: codes.ExportInUse, Stack: s.Name,
-					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", r.Stack.Name, r.Stack.Region, r.Name, s.Name),
-					Next:    g.dataOf(ctx, r.Stack) + " Destroy that stack first, or take the import out of it and deploy it.",
-				})
-			}
-		}
-		for _, reader := range slices.Sorted(maps.Keys(outputs)) {
-			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Code: "output_in_use", Stack: s.Name, Summary: "stack " + reader + " still uses " + s.Name + ", which is being destroyed",
-				Detail: "it reads " + strings.Join(outputs[reader], ", ") + " with Fn::GetStackOutput, which does not prevent a destroy",
-				Next:   g.dataOf(ctx, stacks[reader]) + " Destroy that stack too, or deploy it without the reference.",
-			})
-		}
-	}
-	return diags, nil
-}
-
 // warnUnread warns about the stacks whose state can't be read, and which may therefore import from s. This is not an error, because one
 // state that is damaged or was written by a newer cdkd would otherwise block every destroy in the bucket.
 func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
@@ -278,10 +228,4 @@ func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
 		})
 	}
 	return diags
-}
-
-// dataOf says which data a reader has, for a message that advises destroying it.
-func (g ExportGuard) dataOf(ctx context.Context, stack addrs.StackRef) string {
-	stack.Name = state.OutermostStack(stack.Name)
-	return stackgroup.ReadData(ctx, g.States, stack).SentenceOn("Stack " + stack.Name)
 }

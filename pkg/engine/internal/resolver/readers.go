@@ -27,7 +27,7 @@ type Reader struct {
 	withRole bool
 }
 
-// Weak reports whether the stack reads the value with Fn::GetStackOutput. Such a reference never makes Slipway refuse a change.
+// Weak reports whether the stack reads the value with Fn::GetStackOutput. Such a reference blocks only the removal of the whole stack.
 func (r Reader) Weak() bool { return crossstack.IsWeak(r.Name) }
 
 // Label names the reader in a message about a producer.
