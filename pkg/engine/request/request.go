@@ -140,6 +140,8 @@ type Planned struct {
 	DeferCleanup bool `json:"deferCleanup,omitempty"`
 	// Slots are the owners of the slots that concern several stacks.
 	Slots []SlotHolder `json:"slots,omitempty"`
+	// KeptKeys has the encryption keys that are retained because data that stays in AWS needs them. It maps a key's physical ID to that data.
+	KeptKeys map[string]string `json:"keptKeys,omitempty"`
 	// Forecast is what the plan of the deployment knows about the values between stacks.
 	Forecast crossstack.Forecast `json:"forecast,omitzero"`
 	// Accepted has the losses for which the plan of the deployment has found consent, and the stateful resources that it has found to be

@@ -45,6 +45,9 @@ type Change struct {
 	// Retain is true if the resource is removed from the state but not deleted from AWS, for example because of its DeletionPolicy or
 	// UpdateReplacePolicy.
 	Retain bool `json:"retain,omitempty"`
+	// KeyOf is set for an encryption key that is retained despite its policy. It names the resource whose retained data or final snapshot
+	// needs the key, by its logical ID, or as STACK/LOGICALID if it is in another stack. The planner sets it.
+	KeyOf string `json:"keyOf,omitempty"`
 	// RetainedID is the physical ID of the retained resource. The planner sets it.
 	RetainedID string `json:"retainedId,omitempty"`
 	// Adopted is true if the stack adopts a resource that a rollback or an earlier replacement left in AWS.

@@ -416,6 +416,8 @@ func (d describer) notes(c diff.Change) (notes []string) {
 // retention says why a resource stays in AWS, or why it does not despite its policy.
 func (d describer) retention(c diff.Change) string {
 	switch {
+	case c.KeyOf != "":
+		return "stays in AWS: the data that is kept of " + d.name(c.KeyOf) + " needs this key"
 	case c.HeldBy != "" && resourcetype.Of(c.Type).EmptiesIfTagged != "":
 		return "gets no Delete, which would empty " + c.HeldBy
 	case c.HeldBy != "":

@@ -67,7 +67,7 @@ func (planner Planner) Deployment(ctx context.Context, req request.Request) (*De
 	default:
 		d.readsLive = true
 		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).redeployAPIs, (*deployment).shareSlots,
-			(*deployment).leaveOutStaying, (*deployment).checkDrift)
+			(*deployment).leaveOutStaying, (*deployment).shareKeptKeys, (*deployment).checkDrift)
 	}
 	if err != nil {
 		return nil, err

@@ -34,6 +34,8 @@ type Deployment struct {
 
 	// accepted is request.Planned.Accepted for the runs of all stacks.
 	accepted []plan.Consent
+	// keptKeys is request.Planned.KeptKeys for the runs of all stacks.
+	keptKeys map[string]string
 }
 
 // DemandsApproval reports whether an admission rule may ask for the approval of a request.
@@ -53,7 +55,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 	if d.leaving != nil && !d.leaving.impossible && len(d.plans) > 0 {
 		d.plans[0].leftOut = d.leaving.stacks
 	}
-	result := &Deployment{Request: asked, Plans: d.plans, Drift: d.drift.report()}
+	result := &Deployment{Request: asked, Plans: d.plans, Drift: d.drift.report(), keptKeys: d.req.KeptKeys}
 	result.Request.Stacks = d.req.Stacks
 	result.Request.Assets = d.req.Assets
 	valid := !d.diags.HasErrors()
@@ -116,6 +118,7 @@ func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request,
 
 	own = d.Request.ForStack(runID, root, s)
 	own.Forecast = p.Forecast
+	own.KeptKeys = d.keptKeys
 	if isDeploy {
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
 		own.Accepted = d.accepted

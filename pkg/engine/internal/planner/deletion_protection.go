@@ -145,7 +145,7 @@ func (c *planning) adviseOnProtection(change diff.Change, r *state.Resource) str
 // warnOfDeletionProtection names the resources that a deploy deletes, and that were deployed with deletion protection.
 func (c *planning) warnOfDeletionProtection() (diags diag.Diagnostics) {
 	ws := c.working
-	deleted, _ := c.removals()
+	deleted := c.certainDeletes()
 	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
 		r := ws.Record.Resources[id]
 		sent := r.ResolvedProperties()
@@ -163,4 +163,16 @@ func deployedWithProtection(id, property string) diag.Diagnostic {
 		Severity: diag.Warning, LogicalID: id, Path: "Properties." + property, Summary: id + " was deployed with deletion protection",
 		Detail: failsLate, Next: "Deploy it without the protection first.",
 	}
+}
+
+// certainDeletes returns the logical IDs of the resources in use that the plan is certain to delete.
+func (c *planning) certainDeletes() map[string]bool {
+	deleted := map[string]bool{}
+	for _, change := range c.plan.View.Changes {
+		removes := change.Action == diff.ActionDelete || change.Action == diff.ActionReplace
+		if removes && change.Leftover == "" && !change.Speculative {
+			deleted[change.LogicalID] = !change.Retain
+		}
+	}
+	return deleted
 }

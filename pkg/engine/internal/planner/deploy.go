@@ -261,6 +261,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	file.Masked = ws.Masked
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
 	unused := leftoverChanges(c.pending, ws.Persisted, c.result.Changes)
+	c.retainKeys(c.result.Changes, unused)
 	file.Assets = c.assets()
 	if c.at.pass == deploymentPass {
 		c.plan.recordedAssets = ws.RecordedAssets()
@@ -293,6 +294,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		Changes: collections.Map(c.result.Changes, worstCase), Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
 		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
+	c.plan.releaseKeysFirst()
 	c.plan.showEmptying(entriesIn(ws.Persisted, c.pending))
 	var early diag.Diagnostics
 	if err := ofReaders.judge(ctx, c.at, readStack{Stack: c.plan, users: readers}, &early); err != nil {

@@ -399,6 +399,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 		change := &cp.View.Changes[i]
 		change.Retain = change.Retain || n.retained
 	}
+	c.retainKeys(cp.View.Changes)
 	if err := c.judge(ctx, ofRemovals, ofDeletes); err != nil {
 		return c.refuse(err)
 	}

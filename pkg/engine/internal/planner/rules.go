@@ -103,7 +103,6 @@ var (
 	ofRemovals = phase[*planning]{
 		{code: "deletion_protection", in: deploy, judge: pure((*planning).warnOfDeletionProtection)},
 		{code: "deletion_protection", in: destroy, lenient: true, judge: (*planning).checkDeletionProtection},
-		{code: "key_of_retained_data", judge: pure((*planning).warnOfDeletedKeys)},
 		{code: "own_stack", in: deploy | destroy, lenient: true, judge: pure((*planning).checkOwnStackRemovals)},
 	}
 	ofDeletes = phase[*planning]{

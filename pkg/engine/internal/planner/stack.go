@@ -178,6 +178,8 @@ type Stack struct {
 	// origins names the resources. hasLiveValues is true once the view shows what its updates overwrite.
 	origins       *origins
 	hasLiveValues bool
+	// keys has the data that stays in AWS, and the encryption keys that leave the stack.
+	keys keyUse
 	// stored is what the deploy leaves as it is stored.
 	stored asStored
 	// compared is true if the template was compared with the state. diags are the plan's diagnostics, and sidecarETag is the version of the

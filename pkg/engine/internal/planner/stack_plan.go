@@ -184,6 +184,8 @@ func (c *planning) planDestroy(ctx context.Context) error {
 		return err
 	}
 	c.diags = append(c.diags, p.destroy(ws, c.req.Options.DeleteRetained)...)
+	c.retainKeys(p.View.Changes)
+	p.releaseKeysFirst()
 	if err := c.spareForeign(ctx); err != nil {
 		return err
 	}

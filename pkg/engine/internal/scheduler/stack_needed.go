@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -18,7 +19,8 @@ import (
 // orphans too. It removes dependents first, so the subnet group is an orphan by the time that its subnets are due, and so on up to the VPC.
 // This is decided during the run, because a plan can't know what the rollbacks of nested stacks will leave.
 //
-// physical.Needs foresees the usual cases, which then cost no request. The others show when AWS refuses the delete.
+// physical.Needs foresees the usual cases, which then cost no request. The others show when AWS refuses the delete. AWS
+// does not refuse to delete the encryption key of a retained store, but the next deploy could not use that store without it.
 
 // keepIfNeeded ends a delete of a rollback without a further request if an orphan needs its resource, and reports whether it did. It is
 // called before each attempt. current may be nil.
@@ -27,7 +29,8 @@ func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, cu
 	destroys := nested.DestroysInRollback(s.Request)
 	isStack := resourcetype.IsStack(planned.Type)
 	refused := retry.InUse(s.Ops[planned.ID])
-	mayBeNeeded := planned.Action == plan.ActionDelete && current != nil && (refused || physical.MayBeNeeded(current.ResourceType))
+	isKey := resourcetype.IsEncryptionKey(planned.Type)
+	mayBeNeeded := planned.Action == plan.ActionDelete && current != nil && (refused || isKey || physical.MayBeNeeded(current.ResourceType))
 	if role.Old || (!role.Undo && !destroys) || (!isStack && !mayBeNeeded) {
 		return false, nil
 	}
@@ -44,7 +47,8 @@ func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, cu
 	for i, o := range slices.Concat(orphans, s.relatedOrphans(ctx)) {
 		dependsOn := i < len(orphans) && slices.Contains(o.Resource.Dependencies, planned.LogicalID) // A logical ID is local to its stack.
 		explainsRefusal := refused && (dependsOn || physical.Mentions(o.Resource.Properties, physical.Names(current)))
-		if explainsRefusal || physical.Needs(o.Resource, current) {
+		encrypts := isKey && diff.Stateful(o.Resource) && physical.Mentions(o.Resource.Properties, physical.Names(current))
+		if explainsRefusal || encrypts || physical.Needs(o.Resource, current) {
 			return true, s.keepFor(ctx, planned, current, o.Resource)
 		}
 	}

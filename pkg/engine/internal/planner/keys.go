@@ -1,0 +1,169 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
+)
+
+// Data that stays in AWS, as a retained resource or as a final snapshot, can't be read without its encryption key. So a plan that would
+// delete that key retains it. A stack's plan finds its own pairs. The deployment finds those between stacks and nested stacks, and passes
+// them on in request.Planned.KeptKeys, because the data's state may be gone by the time that the key's stack runs.
+
+// keptData is a stateful resource whose data stays in AWS after it has left its stack.
+type keptData struct {
+	logicalID string
+	entry     *state.Resource
+}
+
+// keyUse is what a stack's plan knows about kept data and keys.
+type keyUse struct {
+	data []keptData
+	// deleted has the names and aliases of the keys that the plan deletes, by physical ID. kept has the data for which it retains the others.
+	deleted map[string][]string
+	kept    map[string]string
+}
+
+// retainKeys marks the removals of the keys that kept data needs as retained. lists are all changes of the stack.
+func (c *planning) retainKeys(lists ...[]diff.Change) {
+	if c.req.Options.DeleteRetained || c.working.Persisted == nil {
+		return
+	}
+	use := keyUse{data: c.keptData(slices.Concat(lists...)), deleted: map[string][]string{}, kept: map[string]string{}}
+
+	for _, changes := range lists {
+		for i := range changes {
+			change := &changes[i]
+			key := c.deletedKey(*change)
+			if key == nil {
+				continue
+			}
+
+			names := keyNames(c.working.Persisted, key)
+			change.KeyOf = c.req.KeptKeys[key.PhysicalID]
+			if at := slices.IndexFunc(use.data, func(d keptData) bool { return d.usesKey(names) }); at >= 0 {
+				change.KeyOf = use.data[at].logicalID
+			}
+			if change.KeyOf == "" {
+				use.deleted[key.PhysicalID] = names
+				continue
+			}
+			change.Retain = true
+			change.DeleteFirst = false
+			use.kept[key.PhysicalID] = change.KeyOf
+		}
+	}
+	c.plan.keys = use
+}
+
+func (d keptData) usesKey(names []string) bool { return physical.Mentions(d.entry.Properties, names) }
+
+// deletedKey returns the entry of the encryption key that a change deletes, or nil. A preview deletes its own keys together with its data.
+func (c *planning) deletedKey(change diff.Change) *state.Resource {
+	if change.Retain || (change.Action != diff.ActionDelete && change.Action != diff.ActionReplace) {
+		return nil
+	}
+	key := c.leaving(change).Resource
+	if key == nil || !resourcetype.IsEncryptionKey(key.ResourceType) || c.working.Group.Disposable(stackgroup.KeyOf(key)) {
+		return nil
+	}
+	return key
+}
+
+// keptData returns the stateful resources that the changes may retain or leave a snapshot of, and those that a rollback has retained.
+func (c *planning) keptData(changes []diff.Change) (kept []keptData) {
+	add := func(logicalID string, r *state.Resource) {
+		if r != nil && diff.Stateful(r) && !c.working.Group.Disposable(stackgroup.KeyOf(r)) {
+			kept = append(kept, keptData{logicalID, r})
+		}
+	}
+
+	for _, change := range changes {
+		removes := change.Action == diff.ActionDelete || change.Action == diff.ActionReplace || change.MayReplace
+		if removes && change.HeldBy == "" && (!mayDelete(change) || c.leavesSnapshot(change)) {
+			add(change.LogicalID, c.leaving(change).Resource)
+		}
+	}
+	for _, o := range c.working.Persisted.Orphans {
+		add(o.LogicalID, o.Resource)
+	}
+	return kept
+}
+
+// leavesSnapshot reports whether the resource that a change deletes gets a final snapshot.
+func (c *planning) leavesSnapshot(change diff.Change) bool {
+	policy := change.UpdateReplacePolicy
+	if change.Action == diff.ActionDelete && change.Leftover == "" {
+		policy = change.DeletionPolicy
+	}
+	return policy == PolicySnapshot && provider.CanSnapshot(change.Type) && !c.req.Options.SkipFinalSnapshot
+}
+
+// keyNames returns the names by which a resource can refer to a key, including the aliases in the key's stack.
+func keyNames(rec *state.Record, key *state.Resource) []string {
+	own := physical.Names(key)
+	names := slices.Clone(own)
+	for _, r := range rec.Resources {
+		if strings.HasPrefix(r.PhysicalID, "alias/") && physical.Mentions(r.Properties, own) {
+			names = append(names, r.PhysicalID)
+		}
+	}
+	return names
+}
+
+// releaseKeysFirst turns the deletes of the kept keys into releases, which precede the removal of the data. If the data left the state
+// first and the run then failed, the next run would not know that the key is needed.
+func (p *Stack) releaseKeysFirst() {
+	ops := p.file.Plan.Operations
+	for i := range ops {
+		key := &ops[i]
+		if p.keys.kept[key.PhysicalID] == "" || key.Phase != plan.PhaseCleanup || !resourcetype.IsEncryptionKey(key.Type) {
+			continue
+		}
+
+		before := key.DependsOn
+		key.Action = plan.ActionForget
+		key.Retain = true
+		key.DependsOn = nil
+		for j, op := range ops {
+			isData := op.Phase == plan.PhaseCleanup && !resourcetype.IsEncryptionKey(op.Type) && op.LogicalID == p.keys.kept[key.PhysicalID]
+			switch {
+			case slices.Contains(op.DependsOn, key.ID): // It keeps its place after the users of the key.
+				ops[j].DependsOn = collections.SortUnique(slices.Concat(op.DependsOn, before))
+			case isData:
+				ops[j].DependsOn = append(slices.Clone(op.DependsOn), key.ID)
+			}
+		}
+	}
+}
+
+// shareKeptKeys is the revision that finds the keys which one stack would delete, although the kept data of another one needs them.
+func (d *deployment) shareKeptKeys(context.Context) (revised bool, _ error) {
+	plans := withNested(d.plans)
+	kept := maps.Clone(d.req.KeptKeys)
+	for _, owner := range plans {
+		kept = collections.Merge(kept, owner.keys.kept) // A deferred cleanup may no longer see the data.
+
+		for id, names := range owner.keys.deleted {
+			for _, user := range plans {
+				at := slices.IndexFunc(user.keys.data, func(data keptData) bool { return data.usesKey(names) })
+				if at >= 0 && kept[id] == "" {
+					kept = collections.Merge(kept, map[string]string{id: user.View.Stack + "/" + user.keys.data[at].logicalID})
+					revised = true
+				}
+			}
+		}
+	}
+	d.req.KeptKeys = kept
+	return revised, nil
+}
