@@ -382,6 +382,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 		return err
 	}
 	if err := in.install(ctx, b); err != nil || f.change.DryRun {
+		in.writePolicyAfterFailure(ctx, states)
 		return err
 	}
 	if f.Destroy {
@@ -390,10 +391,8 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 		}
 		return in.removeCode(ctx, cfg, states)
 	}
-	if !f.NoRole { // This comes first, because a control plane without a policy admits every caller.
-		if err := in.writeAdmissionPolicy(ctx, b.plane); err != nil {
-			return err
-		}
+	if err := in.writeAdmissionPolicy(ctx, states); err != nil {
+		return err
 	}
 	if err := in.verifyCode(ctx, cfg, states); err != nil {
 		return err

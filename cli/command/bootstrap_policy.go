@@ -3,17 +3,20 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -49,24 +52,69 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 	})
 }
 
-// writeAdmissionPolicy writes the admission policy (the file that says who may deploy which stacks), so that deploys use the execution
-// role. If the stored policy has the user's own rules, it is left unchanged.
-func (in *installation) writeAdmissionPolicy(ctx context.Context, plane plane.Plane) error {
-	rec, _, err := plane.States().Load(ctx, bootstrap.RoleStackName(in.name), in.region)
+// lastOpenProtocol is the last protocol whose control planes admitted every caller if they had no admission policy.
+const lastOpenProtocol = 8
+
+// getsFirstPolicy reports whether a missing admission policy is written: at an installation, and for a control plane that has worked without
+// one. Any other control plane has lost its policy, whose rules, approvals and freezes the first one would lift.
+func (in *installation) getsFirstPolicy() bool {
+	d, installed := in.before.Descriptor(in.name)
+	return !installed || d.Protocol <= lastOpenProtocol
+}
+
+// writeAdmissionPolicy writes the first admission policy (the file that says who may deploy which stacks) if it is due. If the stored policy
+// has the user's own rules, it is left unchanged.
+func (in *installation) writeAdmissionPolicy(ctx context.Context, states *state.Store) error {
+	if !in.getsFirstPolicy() {
+		_, err := states.Objects.Get(ctx, layout.PolicyKey)
+		if errors.Is(err, objectstore.ErrNotFound) {
+			in.streams.Diagnostics(diag.Diagnostics{admission.MissingPolicy(diag.Warning)})
+		}
+		if err != nil || in.f.NoRole { // checkStoredPolicies has reported a policy that can't be read.
+			return nil
+		}
+	}
+	if in.f.NoRole {
+		_, err := bootstrap.WritePolicy(ctx, states.Objects, "")
+		return err
+	}
+
+	rec, _, err := states.Load(ctx, bootstrap.RoleStackName(in.name), in.region)
 	if err != nil {
 		return err
 	}
 	role, _ := rec.Outputs["RoleArn"].(string)
-	stands, err := bootstrap.WritePolicy(ctx, plane.States().Objects, role)
+	stands, err := bootstrap.WritePolicy(ctx, states.Objects, role)
 	if err != nil {
 		return err
 	}
+
 	if !stands {
 		in.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
 	}
-	policy, unread := admission.ReadPolicy(ctx, plane.States().Objects)
+	policy, unread := admission.ReadPolicy(ctx, states.Objects)
 	if lacking := bootstrap.UnnamedCommands(policy); unread == nil && len(lacking) > 0 {
 		in.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
 	}
 	return nil
+}
+
+// writePolicyAfterFailure writes the first policy if a failed bootstrap has deployed the control plane, but not its execution role. The next
+// bootstrap would take that control plane for one that has lost its policy. If this fails too, that bootstrap names `policy put`.
+func (in *installation) writePolicyAfterFailure(ctx context.Context, states *state.Store) {
+	if in.f.change.DryRun || in.f.Destroy || !in.getsFirstPolicy() {
+		return
+	}
+	ctx = context.WithoutCancel(ctx)
+	now, err := descriptor.ReadInstalled(ctx, states, bootstrap.StackName(in.name), in.region)
+	if d, installed := now.Descriptor(in.name); err != nil || !installed || d.Protocol <= lastOpenProtocol {
+		return
+	}
+
+	role := ""
+	if !in.f.NoRole {
+		path := cmp.Or(in.parameter(rolePathParameter), "/")
+		role = "arn:" + asset.PartitionOf(in.region) + ":iam::" + in.account + ":role" + path + bootstrap.RoleName(in.name, in.region)
+	}
+	_, _ = bootstrap.WritePolicy(ctx, states.Objects, role)
 }

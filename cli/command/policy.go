@@ -71,7 +71,7 @@ func newPolicyCheck(inv *invocation) *cobra.Command {
 match no stack is an error. Check also warns of likely mistakes, such as a rule that lets callers avoid the approval of
 another one. Without a FILE it checks the stored policy. With a FILE it needs no credentials.
 
-It exits with 1 if the policy has an error. Warnings alone are not a failure.`,
+It exits with 1 if the policy is missing or has an error. Warnings alone are not a failure.`,
 		Example: `  slipway policy check
   slipway policy check policy.json`,
 		Args: argumentsBetween(0, 1),
@@ -94,11 +94,12 @@ func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err er
 		return err
 	}
 	defer stored.close(&err)
-	body, warnings, err := stored.inForce()
-	if err != nil {
-		return err
+	if !stored.exists {
+		return diag.Diagnostics{admission.MissingPolicy(diag.Error)}
 	}
-	warnings = append(warnings, stored.directory.Outdated(ctx, body)...)
+
+	body := stored.body
+	warnings := stored.directory.Outdated(ctx, body)
 	if policy, err := admission.ParsePolicy(body); err == nil { // reportPolicy reports the error.
 		deployed := func() ([]addrs.StackRef, error) { return stored.deployed(ctx) }
 		warnings = append(warnings, policyfile.Undeployed(policy, inv.Clock.Now(), deployed)...)
@@ -138,8 +139,8 @@ func (p *storedPolicy) inForce() ([]byte, diag.Diagnostics, error) {
 	if p.exists {
 		return p.body, nil, nil
 	}
-	body, err := json.MarshalIndent(admission.Open(), "", "  ")
-	return append(body, '\n'), diag.Diagnostics{policyfile.Missing()}, err
+	body, err := json.MarshalIndent(admission.Closed(), "", "  ")
+	return append(body, '\n'), diag.Diagnostics{admission.MissingPolicy(diag.Warning)}, err
 }
 
 func readAdmissionPolicy(ctx context.Context, path string) ([]byte, error) {

@@ -18,7 +18,8 @@ import (
 
 func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 	o := operator{t, t.TempDir()}
-	o.run(ExitDone, "policy show", "there is no slipway/policy.json", `"principals": [ "*" ]`)
+	o.run(ExitDone, "policy show", "there is no slipway/policy.json", `"rules": []`)
+	o.run(ExitFailed, "policy explain AIDAANN destroy Orders", "admits nobody")
 	o.run(ExitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
 	role := o.resource("SlipwayExecutionRole", "Role").Attributes
 	arn, id := fmt.Sprint(role["Arn"]), fmt.Sprint(role["RoleId"])
@@ -33,7 +34,7 @@ func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 	o.run(ExitDone, "policy explain "+arn+" deploy web-prod --file "+file, "allowed by rule 1")
 	o.run(ExitDone, "policy put --dry-run "+file, `+ // Production needs`)
 	o.run(ExitFailed, "policy put "+file, "--yes")
-	o.run(ExitDone, "policy check", "there is no slipway/policy.json")
+	o.run(ExitFailed, "policy check", "there is no slipway/policy.json")
 
 	o.run(ExitDone, "policy put --yes --json "+file, `"stored": true`)
 	stored := o.run(ExitDone, "policy show", "// Production needs a second person.", `[/* `+arn+` */ "`+id+`:*"]`)

@@ -80,14 +80,14 @@ fi
 roles=arn:aws:iam::$control:role
 in_control() { slipway "$@" --profile "$control_profile"; }
 
-# 1. Install the control plane. Without an admission policy it would admit every caller, so it begins with an empty one.
+# 1. Install the control plane. The first admission policy of bootstrap admits every caller, so an empty one replaces it.
 topics=arn:aws:sns:$AWS_REGION:$control
 alarm_topic=slipway-notifications
 [[ -z $alarm_email ]] || alarm_topic=slipway-alarms
 in_control bootstrap --no-execution-role --yes \
   --parameter "NotificationTopicArn=$topics:slipway-notifications" --parameter "AlarmTopicArn=$topics:$alarm_topic"
 stored=$(in_control policy show --json)
-if jq -e 'any(.warnings[]?; .code == "admission_policy_missing")' <<<"$stored" >/dev/null; then
+if jq -e '.policy.rules[0].name == "everybody who may upload"' <<<"$stored" >/dev/null; then
   in_control policy put <(echo '{"version": 1, "rules": []}') --yes
 fi
 caller_policy=$(in_control outputs SlipwayControlPlane CallerPolicyArn --direct)

@@ -30,6 +30,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	install "github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
@@ -81,8 +82,12 @@ func newMotoWorld(t *testing.T) *world {
 	}
 	machines := sfn.NewFromConfig(cfg)
 	setUp(t, machines, name, values)
+	plane := controlplane.New(cfg, env, nil)
+	if _, err := install.WritePolicy(ctx, plane.Engine.Objects, ""); err != nil {
+		t.Fatal(err)
+	}
 	return &world{
-		T: t, cfg: cfg, machines: machines, plane: controlplane.New(cfg, env, nil),
+		T: t, cfg: cfg, machines: machines, plane: plane,
 		descriptor: descriptor.Descriptor{
 			StateMachine: values[controlplane.RunStateMachineVariable], Account: motoAccount, Region: region,
 			RolloutStateMachine: env.RolloutStateMachine, Table: name, UploadsBucket: name, VaultKey: env.VaultKey,

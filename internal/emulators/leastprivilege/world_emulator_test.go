@@ -182,6 +182,7 @@ func newWorld(t *testing.T) *world {
 		w.recorder.Principals[keyOf(p)] = p
 	}
 	w.setUp(admin)
+	w.rules("")
 	w.connect(clock.Scaled{Speed: eventualOptions.WaitSpeed()})
 	return w
 }

@@ -142,20 +142,32 @@ func knownCommands() []string {
 	return known
 }
 
-// Open returns the policy that applies if none is stored. Every caller that IAM allows to upload may run every command in the control
-// plane's own account. Uploads to inboxes are not allowed.
+// Open returns the policy from which bootstrap derives the first one. Every caller that IAM allows to upload may run every command in the
+// control plane's own account. Uploads to inboxes are not allowed.
 func Open() Policy {
 	return Policy{Version: policyVersion, Rules: []Rule{{
-		Name: "there is no " + layout.PolicyKey, Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
+		Name: "everybody who may upload", Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
 		Origins: []string{"https://*"},
 	}}}
 }
 
-// ReadPolicy reads the stored policy. If the policy is invalid, it returns diag.Diagnostics, so that no request is allowed.
+// Closed returns the policy that admits nobody. It is in force if none is stored.
+func Closed() Policy { return Policy{Version: policyVersion, Rules: []Rule{}} }
+
+// MissingPolicy describes a control plane that has no admission policy.
+func MissingPolicy(severity diag.Severity) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: severity, Code: "admission_policy_missing", Summary: "there is no " + layout.PolicyKey,
+		Detail: "a control plane without an admission policy admits nobody",
+		Next:   "An administrator of the control plane has to store a policy with `slipway policy put FILE`.",
+	}
+}
+
+// ReadPolicy reads the stored policy. If the policy is missing or invalid, it returns diag.Diagnostics, so that no request is allowed.
 func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) {
 	obj, err := objects.Get(ctx, layout.PolicyKey)
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return Open(), nil
+		return Policy{}, diag.Diagnostics{MissingPolicy(diag.Error)}
 	}
 	if err != nil {
 		return Policy{}, fmt.Errorf("reading the policy: %w", err)

@@ -61,13 +61,6 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 	return p, found
 }
 
-// Missing returns the warning for a control plane that has no admission policy.
-func Missing() diag.Diagnostic {
-	return warning("admission_policy_missing", "there is no "+layout.PolicyKey,
-		"every caller may do everything in the control plane's account, with the functions' own permissions",
-		"Write a policy, and store it with `slipway policy put FILE`.")
-}
-
 // RuleName returns a label for a rule. The label has the rule's position, starting at 1, and the rule's name if there is one.
 func RuleName(p admission.Policy, i int) string {
 	if name := p.Rules[i].Name; name != "" {

@@ -22,6 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -144,6 +146,35 @@ func TestAnInboxSelectsAndExcludesAStageByItsName(t *testing.T) {
 				t.Errorf("it has deployed %v, want %v", got, want)
 			}
 		})
+	}
+}
+
+func TestAnUploadMustNameSeveralStages(t *testing.T) {
+	for _, selection := range []string{`[]`, `["*"]`} {
+		w := newWorld(t)
+		w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["*"], "commands": ["deploy"]}]}`)
+		x := inboxExecution(w, "web", "app.zip", stagedArchive(t, selection))
+
+		w.startUpload(x)
+
+		found := w.header(x.RunID).Diagnostics
+		if len(found) != 1 || !strings.Contains(found[0].Next, `"stacks": ["**"]`) {
+			t.Errorf("an upload with the stacks %s has the diagnostics %v, want the advice to name them", selection, found)
+		}
+	}
+}
+
+func TestNobodyIsAdmittedWithoutAPolicy(t *testing.T) {
+	w := newWorld(t)
+	if err := w.plane.Engine.Objects.Delete(w.ctx, layout.PolicyKey, objectstore.Condition{}); err != nil {
+		t.Fatal(err)
+	}
+	x := inboxExecution(w, "web", "app.zip", zipped(t, webApp()))
+
+	w.startUpload(x)
+
+	if found := w.header(x.RunID).Diagnostics; len(found) != 1 || found[0].Code != "admission_policy_missing" {
+		t.Errorf("the diagnostics are %v, want admission_policy_missing", found)
 	}
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -80,6 +81,9 @@ func worldIn(t *testing.T, dir string) *world {
 	e.Reports = desk.Reports
 	e.TaskReports = desk.Reports
 	e.Queries = desk
+	if _, err := bootstrap.WritePolicy(w.ctx, e.Objects, ""); err != nil {
+		t.Fatal(err)
+	}
 	return w
 }
 

@@ -250,3 +250,24 @@ func TestTheIdleCostIsThatOfTheManual(t *testing.T) {
 		t.Errorf("docs/control-plane/cost-and-capacity.md lacks %q: %v", row, err)
 	}
 }
+
+func TestAFirstPolicyWithoutARoleGetsTheRoleOfALaterBootstrap(t *testing.T) {
+	b := &memory.Objects{}
+	const role = "arn:aws:iam::111122223333:role/slipway-execution-slipway-eu-west-1"
+
+	for _, step := range []struct {
+		role string
+		want []string
+	}{{"", nil}, {role, []string{role}}, {"", []string{role}}} {
+		if _, err := WritePolicy(t.Context(), b, step.role); err != nil {
+			t.Fatal(err)
+		}
+		p, err := admission.ReadPolicy(t.Context(), b)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.RolesFor("", ""); !slices.Equal(got, step.want) {
+			t.Errorf("after a bootstrap with the role %q, the roles are %q, want %q", step.role, got, step.want)
+		}
+	}
+}

@@ -116,23 +116,27 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 }
 
 // WritePolicy stores the initial admission policy (the file that says who may deploy what), unless a policy already exists. The initial
-// policy allows every caller to do everything, under the given IAM role. isFirst is true if the stored policy is still the initial one,
-// exactly as this release or release 0.2.0 writes it.
+// policy allows every caller to do everything, under the given IAM role, or with the functions' own permissions if that is "". An initial
+// policy without a role gets the given one. isFirst is true if the stored policy is still the initial one, exactly as this release or
+// release 0.2.0 writes it.
 func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string) (isFirst bool, err error) {
 	first := firstPolicy(admission.Role{ARN: roleARN, SourceIdentity: true})
 	body, err := json.MarshalIndent(first, "", "  ")
 	if err == nil {
 		_, err = objects.Put(ctx, layout.PolicyKey, body, objectstore.Condition{IfNoneMatch: true})
 	}
+
 	if errors.Is(err, objectstore.ErrPrecondition) {
-		stored, err := objects.Get(ctx, layout.PolicyKey)
-		if err != nil {
+		var stored objectstore.Object
+		if stored, err = objects.Get(ctx, layout.PolicyKey); err != nil {
 			return false, fmt.Errorf("reading the control plane's policy: %w", err)
 		}
-		released := firstPolicy(admission.Role{ARN: roleARN})
-		released.Rules[0].Commands = policyfile.ReleasedCommands()
-		earlier, err := json.MarshalIndent(released, "", "  ")
-		return bytes.Equal(stored.Body, body) || bytes.Equal(stored.Body, earlier), err
+		if roleARN == "" || !isEncoded(stored.Body, admission.Open()) {
+			released := firstPolicy(admission.Role{ARN: roleARN})
+			released.Rules[0].Commands = policyfile.ReleasedCommands()
+			return isEncoded(stored.Body, first) || isEncoded(stored.Body, released), nil
+		}
+		_, err = objects.Put(ctx, layout.PolicyKey, body, objectstore.Condition{IfMatch: stored.ETag})
 	}
 	if err != nil {
 		return false, fmt.Errorf("writing the control plane's policy: %w", err)
@@ -140,11 +144,17 @@ func WritePolicy(ctx context.Context, objects objectstore.Store, roleARN string)
 	return true, nil
 }
 
+// isEncoded reports whether body is a policy exactly as WritePolicy stores it.
+func isEncoded(body []byte, p admission.Policy) bool {
+	encoded, err := json.MarshalIndent(p, "", "  ")
+	return err == nil && bytes.Equal(body, encoded)
+}
+
 func firstPolicy(role admission.Role) admission.Policy {
 	p := admission.Open()
-	for i := range p.Rules {
-		p.Rules[i].Name = "everybody who may upload, under the execution role of this account"
-		p.Rules[i].Roles = []admission.Role{role}
+	if role.ARN != "" {
+		p.Rules[0].Name = "everybody who may upload, under the execution role of this account"
+		p.Rules[0].Roles = []admission.Role{role}
 	}
 	return p
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -26,7 +27,9 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 	var found diag.Diagnostics
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
-		found = diag.Diagnostics{policyfile.Missing()}
+		missing := admission.MissingPolicy(diag.Error)
+		x.addCheck(admissionPolicy, finding.Failed, missing.Summary+": "+missing.Detail, missing.Next)
+		return
 	case err != nil:
 		x.addCheck(admissionPolicy, finding.Unknown, layout.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
 		return
@@ -55,7 +58,7 @@ func (x *checkRun) policyWriter(role string, g iampolicy.Grants) {
 		return
 	}
 	object := "arn:" + asset.PartitionOf(x.Config.Region) + ":s3:::" + x.planeBucket + "/" + layout.PolicyKey
-	// Without an admission policy, every caller is allowed. Deleting the policy is therefore as dangerous as overwriting it.
+	// Without an admission policy, the control plane admits nobody. So a stack must not be able to delete it either.
 	for _, action := range []string{"s3:PutObject", "s3:DeleteObject"} {
 		reach, _, err := g.Reaches(iampolicy.Call{Action: action, Resource: object, Context: map[string][]string{
 			"aws:ResourceAccount": {x.account}, "aws:PrincipalAccount": {x.account}, "aws:SecureTransport": {"true"},

@@ -33,7 +33,7 @@ func TestTheAdmissionPolicyIsChecked(t *testing.T) {
 		verdict finding.Verdict
 		says    string
 	}{
-		{"", finding.Warning, "there is no slipway/policy.json"},
+		{"", finding.Failed, "there is no slipway/policy.json"},
 		{`{"version": 1, "rules": []}`, finding.OK, "no errors"},
 		{`{"version": 1, "rule": []}`, finding.Failed, "can't be used"},
 		{`{"version": 1, "plans": [{"name": "keep", "cel": "1 +"}]}`, finding.Failed, "keep"},
