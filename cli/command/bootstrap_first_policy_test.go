@@ -43,7 +43,8 @@ func TestBootstrapDoesNotReplaceALostPolicyWithAnOpenOne(t *testing.T) {
 }
 
 func installedWithProtocol(protocol int) descriptor.Installed {
-	value := fmt.Sprintf(`{"version": 1, "protocol": %d, "stateMachineArn": "run", "table": "runs", "uploadsBucket": "uploads",
+	value := fmt.Sprintf(`{"version": 1, "protocol": %d, "table": "runs", "uploadsBucket": "uploads",
+		"stateMachineArn": "arn:aws:states:us-east-1:123456789012:stateMachine:run",
 		"region": "us-east-1", "account": "123456789012", "stateBucket": "state"}`, protocol)
 	return descriptor.Installed{Resources: map[string]*state.Resource{
 		"Descriptor": {Properties: map[string]any{"Name": descriptor.Parameter("slipway"), "Value": value}},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -114,6 +115,9 @@ func driftStacks(ctx context.Context, b *backend, f driftFlags, args []string) (
 		mayBeAbsent = true
 		return []*assembly.Stack{locate.StackAt(p.Stack)}, nil
 	})
+	if err == nil && (f.Accept || f.Revert) && slices.Contains(args, "*") {
+		err = b.addresses.RefuseSeveralStages(stacks)
+	}
 	return stacks, mayBeAbsent, err
 }
 
