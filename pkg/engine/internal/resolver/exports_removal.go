@@ -81,7 +81,8 @@ func (g ExportGuard) guardWeakReaders(ctx context.Context, req request.Request, 
 	outputs := map[string][]string{}
 	stacks := map[string]addrs.StackRef{}
 	for _, r := range readers {
-		if output, _ := crossstack.ParseOutput(r.Name); r.idAmong(together) == "" {
+		if r.idAmong(together) == "" {
+			output, _ := crossstack.ParseOutput(r.Name)
 			outputs[r.Label(s.StackRef)] = append(outputs[r.Label(s.StackRef)], output.Name)
 			stacks[r.Label(s.StackRef)] = r.Stack
 		}
