@@ -170,6 +170,9 @@ func (w *world) submit(asm *assembly.Assembly, sub run.Submission) runlog.Header
 	w.Helper()
 	ctx := w.Context()
 	sub.Caller = "me@host"
+	if sub.Command == runlog.CommandDeploy {
+		sub.Options.AllowChange = []string{"stateful=**"} // These tests are not about consent.
+	}
 	if w.caller != nil {
 		id, err := w.caller.Submit(ctx, asm, asm.Stacks, sub)
 		if err != nil {

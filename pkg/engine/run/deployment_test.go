@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -37,6 +38,7 @@ type appStack struct {
 	nested    map[string]request.Nested
 	expected  *string
 	tags      map[string]string
+	part      stackgroup.Part
 }
 
 // submitApp submits a deployment and makes its execution.
@@ -54,6 +56,7 @@ func (w *world) submitApp(a app) *machine {
 			StackSubmitted: request.StackSubmitted{Assets: s.assets, TerminationProtection: s.protected},
 		}
 		r.ExpectedState, r.Tags = s.expected, s.tags
+		r.Part = s.part
 		if s.template != nil {
 			r.TemplateKey, r.Nested = w.store(s.template), s.nested
 			var err error

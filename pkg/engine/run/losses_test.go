@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
@@ -224,6 +225,36 @@ func TestADeleteThatHasFailedNeedsNoNewConsent(t *testing.T) {
 		w.succeeded(w.deployAll(queues("Orders")), calls("delete Jobs"))
 		empty(w, w.sidecar().Extensions.ConsentedDeletes.Get(), "the sidecar still has consent for %v")
 	}
+}
+
+func TestADeleteThatWaitsForAnotherStackNeedsConsentOnce(t *testing.T) {
+	w := newWorld(t)
+	data := func(id string) appStack {
+		return appStack{name: "Data", template: with(queues(id).template, object{"Outputs": object{"Out": object{"Value": att(id, "Arn")}}})}
+	}
+	reader := taker(object{"Reader": showing(object{"Fn::GetStackOutput": object{"StackName": "Data", "OutputName": "Out"}})})
+	w.succeeded(w.deployAll(data("Jobs")))
+	w.succeeded(w.deployAll(reader))
+
+	w.failed(w.deployAll(data("Tasks")), refusesLoss, calls(), says("Data/Jobs is deleted"))
+	w.succeeded(w.deployApp(allowingLossOf("Data/Jobs"), data("Tasks")), calls("create Tasks"))
+
+	w.succeeded(w.deployApp(allowingLossOf("Data/Jobs"), reader), calls("update Reader"))
+	w.succeeded(w.deployAll(data("Tasks")), calls("delete Jobs"))
+}
+
+func TestAStackThatADeployDestroysNeedsConsentOnce(t *testing.T) {
+	w := newWorld(t)
+	other := appStack{name: "Other", template: one("T", topic(object{}))}
+	emptied := appStack{name: "App", part: stackgroup.Part{Pruned: true, Emptied: true}}
+	w.succeeded(w.deployAll(other, queues("Jobs")))
+
+	w.failed(w.deployAll(other, emptied), refusesLoss, unbegun, says("App/Jobs is deleted"))
+
+	w.cloud.script("delete Jobs", script{fails: fails(provider.KindInvalid)})
+	w.holds(w.deployApp(allowingLossOf("App/Jobs"), other, emptied), recorded("Jobs"))
+	w.cloud.script("delete Jobs", script{})
+	w.succeeded(w.deployAll(other, emptied), calls("delete Jobs"), unrecorded)
 }
 
 func TestAFailedDeployKeepsConsentOnlyForItsOldResources(t *testing.T) {

@@ -9,7 +9,7 @@
 // Users see and approve this plan. [Planner.Run] plans each stack again in the stack's own run, under its lock and with
 // the values that earlier stacks have published. The result is the [File] that the run executes. Run refuses a plan that starts from
 // different state than the one that was shown, or that deletes or risks more. If nobody has reviewed the shown plan, as with --yes, a
-// further risk only causes a warning.
+// further risk only causes a warning. Both plans refuse a loss that nobody has agreed to (losses.go).
 //
 // # Terms
 //
