@@ -45,6 +45,7 @@ type bootstrapFlags struct {
 	Parameters []string
 
 	AllowDowngrade bool
+	AllowChange    []string
 
 	Tags     []string
 	RolePath string
@@ -130,6 +131,7 @@ roles first.`,
 		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "create the state bucket for --direct, and no control plane")
 		fs.BoolVar(&f.Assets, "assets", false, "also create Slipway's own asset storage")
 		fs.BoolVar(&f.AllowDowngrade, "allow-downgrade", false, "replace the control plane even if its release is newer")
+		fs.StringArrayVar(&f.AllowChange, "allow-change", nil, "allow a loss of the control plane's data, with the `VALUE` that the error prints; may be repeated")
 		fs.BoolVar(&f.Destroy, "destroy", false, "remove the control plane")
 		fs.BoolVarP(&f.change.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.change.DryRun, "dry-run", false, "show the changes and stop")
@@ -139,7 +141,7 @@ roles first.`,
 }
 
 func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
-	if err := bootstrap.CheckPolicies(f.Policies); err != nil {
+	if err := cmp.Or(bootstrap.CheckPolicies(f.Policies), checkAllowChange(f.AllowChange)); err != nil {
 		return err
 	}
 	if f.Assets && (f.Destroy || inv.global.Local) {
@@ -465,6 +467,7 @@ func (in *installation) install(ctx context.Context, b *backend) (err error) {
 		return err
 	}
 	c.options.Tags = in.tags()
+	c.options.AllowChange = in.f.AllowChange
 	c.command = runlog.CommandDeploy
 	c.parameters = values
 	c.role = in.role

@@ -151,7 +151,9 @@ func TestALostTableIsRecreated(t *testing.T) {
 	}
 	o.run(ExitFailed, "sandbox show AWS::DynamoDB::Table "+lost.PhysicalID)
 	o.run(ExitDone, "state rm SlipwayControlPlane Table --force --yes")
-	o.run(ExitDone, install, "1 created")
+	const consent = "--allow-change stateful=SlipwayControlPlane/Descriptor"
+	o.run(ExitFailed, install, consent)
+	o.run(ExitDone, install+" "+consent, "1 created")
 	table := o.resource("SlipwayControlPlane", "Table").PhysicalID
 	o.run(ExitDone, "sandbox show AWS::DynamoDB::Table "+table)
 	o.run(ExitDone, "sandbox show AWS::SSM::Parameter /slipway/control-plane", table+" 77")

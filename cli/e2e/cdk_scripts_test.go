@@ -15,14 +15,13 @@ func TestTheLinesOfScriptsForCDK(t *testing.T) {
 	w.expect(command.ExitDone, "synth --all --require-approval never"+app, "AWS::SQS::Queue")
 	w.expect(command.ExitDone, "list --all"+app, "Shop")
 	w.expect(command.ExitDone, "diff --require-approval=never", "1 to create")
-	w.expect(command.ExitFailed, "deploy", "pass --require-approval stateful")
-	w.expect(command.ExitFailed, "deploy --require-approval any-change", "!--require-approval stateful")
+	w.expect(command.ExitFailed, "deploy", "repeat the command with --yes", "!--allow-change")
 	w.expect(command.ExitDone, "deploy --require-approval stateful --concurrency 3", "--concurrency 3 lowers")
-	w.expect(command.ExitFailed, "destroy --require-approval never"+app, "approval is needed", "!--require-approval stateful")
+	w.expect(command.ExitFailed, "destroy --require-approval never"+app, "approval is needed", "!--allow-change")
 	w.wantStacks("Shop")
 
 	w.synth("Shop", `{"Resources": {"News": {"Type": "AWS::SNS::Topic"}}}`)
-	w.expect(command.ExitFailed, "deploy", "approval is needed", "!pass --require-approval stateful")
+	w.expect(command.ExitFailed, "deploy", "approval is needed", "--allow-change stateful=Shop/Jobs")
 }
 
 func TestDriftWithoutANameChecksTheStacksOfTheApp(t *testing.T) {

@@ -15,7 +15,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
-const plainTopic = `"Topic": {"Type": "AWS::SNS::Topic"}`
+const (
+	plainTopic = `"Topic": {"Type": "AWS::SNS::Topic"}`
+	// anyLoss completes a deploy that loses data on purpose, in a test of something else.
+	anyLoss = " --allow-change=stateful=**"
+)
 
 // queueHasLeft returns a world whose deployed stack has a queue that the app no longer has.
 func queueHasLeft(t *testing.T) groupWorld {

@@ -93,7 +93,7 @@ func TestABucketThatStaysIsNotEmptied(t *testing.T) {
 		},
 		"it is replaced and retained": func(p project) {
 			p.declare(emptyingHandler, autoDelete, strings.NewReplacer(`"files"`, `"others"`, `"Type"`, `"UpdateReplacePolicy": "Retain", "Type"`).Replace(taggedBucket))
-			p.does("deploy", 0)
+			p.does("deploy"+anyLoss, 0)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

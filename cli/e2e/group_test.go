@@ -142,7 +142,7 @@ const (
 	failingQueue = `{"Resources": {"Failing": {"Type": "AWS::SQS::Queue"}}}`
 
 	deployShop = "deploy --all --yes --group shop"
-	pruneShop  = deployShop + " --prune"
+	pruneShop  = deployShop + " --prune" + anyLoss
 )
 
 func TestAPlanNoticesAStackThatHasLeftItsAppWithoutAGroup(t *testing.T) {

@@ -27,7 +27,7 @@ func TestDeploysAreApprovedAsWithCDK(t *testing.T) {
 		{role("a.amazonaws.com"), []string{"diff", "--security-only", "--fail"}, command.ExitFailed, "+  R is a new role for a.amazonaws.com"},
 		{role("a.amazonaws.com"), []string{"diff", "--json"}, command.ExitDone, `"permissionsBroadened": true`},
 		{role("a.amazonaws.com"), []string{"deploy", "--no-execute"}, command.ExitDone, "1 new permission"},
-		{role("a.amazonaws.com"), []string{"deploy", "--require-approval", "never", "--outputs-file", outputs}, command.ExitDone, "1 created"},
+		{role("a.amazonaws.com"), []string{"deploy", "--require-approval", "never", "--allow-change=stateful=App/Q", "--outputs-file", outputs}, command.ExitDone, "1 created"},
 		{role("a.amazonaws.com"), []string{"diff", "--security-only", "--fail"}, command.ExitDone, "0 new permissions"},
 		{role("a.amazonaws.com"), []string{"destroy", "--force"}, command.ExitDone, "deleted"},
 	} {

@@ -23,7 +23,8 @@ func TestAPreviewThatDeletesOutsideItselfPutsDataAtRisk(t *testing.T) {
 			w.expect(0, "deploy Data --yes")
 			w.expect(0, "diff Web --fail-on stateful", "!outside the preview")
 			w.expect(1, unasked, "Changes of the level stateful Web/Poller "+deletes, "!with its data")
-			w.expect(0, "deploy Web --exclusively --preview pr-1 --yes", deletes)
+			w.expect(1, "deploy Web --exclusively --preview pr-1 --yes", "Web/Poller deletes data outside its preview")
+			w.expect(0, "deploy Web --exclusively --preview pr-1 --yes --allow-change stateful=Web/Poller", deletes)
 			w.expect(0, unasked, "the preview "+deletes)
 		})
 	}

@@ -71,14 +71,14 @@ func TestTheLastGoodCommitGetsARetainedTableBack(t *testing.T) {
 
 func TestAPostponedReleaseNeverBecomesADelete(t *testing.T) {
 	k := referenceKind{weak: true}
-	for name, end := range map[string]string{"a deploy": deployAll, "a destroy": "destroy Api Data --from-state --yes --delete-retained"} {
+	for name, end := range map[string]string{"a deploy": deployAll + anyLoss, "a destroy": "destroy Api Data --from-state --yes --delete-retained"} {
 		t.Run(name, func(t *testing.T) {
 			w := newGroupWorld(t)
 			w.synthReader(k, "Orders", retainedTable("Orders", "id"))
 			w.expect(0, deployAll)
 			table := w.liveOf(tableType)[0]
 			w.synthReader(k, "Orders", retainedTable("Orders", "other"))
-			w.expect(0, "deploy Data --yes")
+			w.expect(0, "deploy Data --yes"+anyLoss)
 			w.synthReader(k, "Orders", strings.ReplaceAll(retainedTable("Orders", "other"), "Retain", "Delete"))
 			w.expect(0, "deploy Data --yes")
 			w.expect(0, end)

@@ -73,7 +73,7 @@ func TestARefactorTakesNothingFromAnotherVariant(t *testing.T) {
 			w.synth("Shared", oneTopic, "dev-Data", oneQueue)
 			w.expect(0, deploys[0])
 			w.synth("Shared", oneTopic, "prod-Data", carts)
-			w.expect(0, deploys[1])
+			w.expect(0, deploys[1]+anyLoss) // The variant looks like the successor of the other one.
 			w.synth("Shared", oneTopic, "dev-Data", strings.Replace(carts, `"Queue":`, `"Jobs":`, 1))
 			ignoring := w.advised(1, "refactor --yes --move dev-Data.Queue=dev-Data.Jobs", "--ignore-stack prod-Data")
 			w.expect(0, ignoring+" --yes", "to dev-Data.Jobs", "create dev-Data.Carts", "!prod-Data")

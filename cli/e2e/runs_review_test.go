@@ -207,7 +207,7 @@ func TestTheRequesterAndTheApproverLearnThatADeployIsOutdated(t *testing.T) {
 
 		u.who = "AIDAOPS"
 		u.refused("runs approve "+older+" --yes", "superseded by run "+newer)
-		u.run(deploy)
+		u.run(deploy + anyLoss)
 		if _, stdout, stderr := u.try("runs approve " + newer + " --dry-run --json"); strings.Count(stderr, "has changed since") != 1 || !strings.Contains(stdout, `"stale_plan"`) {
 			t.Errorf("the approver should be warned once:\n%s%s", stdout, stderr)
 		}

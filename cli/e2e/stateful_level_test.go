@@ -74,7 +74,7 @@ func TestTheLevelStatefulLetsThePruneOfAParameterPass(t *testing.T) {
 	w.wantStacks("Api")
 }
 
-func TestYesApprovesALossOfDataThatTheLevelStatefulStopsAt(t *testing.T) {
+func TestYesApprovesNoLossOfData(t *testing.T) {
 	for name, c := range map[string]struct{ before, after string }{
 		"a table is removed":           {templateWith(plainQueue, unprotectedTable("orders")), templateWith(plainQueue)},
 		"a retained table is replaced": {templateWith(guardedTable("orders")), templateWith(guardedTable("empty"))},
@@ -85,7 +85,8 @@ func TestYesApprovesALossOfDataThatTheLevelStatefulStopsAt(t *testing.T) {
 			w.expect(0, guardedDeploy)
 			w.synth("App", c.after)
 			w.expect(1, guardedDeploy, "approval is needed")
-			w.expect(0, "deploy --all --yes")
+			w.expect(1, "deploy --all --yes", "`--allow-change stateful=App/Table`")
+			w.expect(0, "deploy --all --yes --allow-change stateful=App/Table")
 			w.expect(0, "diff --fail")
 		})
 	}

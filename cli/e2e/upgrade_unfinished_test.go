@@ -60,7 +60,7 @@ func TestUpgradeWithAnUnfinishedResourceAndAPendingRelease(t *testing.T) {
 		{"the journal is rolled back", "rollback shop", "original", "1"},
 		{"the saved plan deploys", "deploy --plan plan.json", "replacement", "3"},
 		{"the cancelled deploy is finished", "deploy --app second", "replacement", "2"},
-		{"the previous commit gets its queue back", "deploy --app first", "original", "1"},
+		{"the previous commit gets its queue back", "deploy --app first --allow-change stateful=shop/Queue", "original", "1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			u := afterRelease010(t, "testdata/unfinished")

@@ -108,7 +108,7 @@ func (r *recovery) loseTableAndFunctions() {
 		r.Fatalf("doctor has ended with %d: %s", code, out)
 	}
 	r.admin.must(r.T, slices.Concat([]string{"state", "rm", install.StackName(r.prefix)}, gone, []string{"--force", "--direct", "--yes"}, bucket)...)
-	if c := r.change(r.admin, installArgs(r.T, r.prefix)...); c.Created != len(gone) {
+	if c := r.change(r.admin, append(installArgs(r.T, r.prefix), "--allow-change=stateful=**")...); c.Created != len(gone) {
 		r.Errorf("bootstrap has not recreated %v: %+v", gone, c)
 	}
 	for _, c := range r.doctor(r.prefix) {

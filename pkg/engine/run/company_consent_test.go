@@ -35,7 +35,7 @@ func TestALossWaitsForTheApprovalOfARule(t *testing.T) {
 
 				must(c.review(olivia, id, approval.Approve))(c)
 				c.succeeds(id)
-				equal(c, false, strings.Contains(c.stateOf("web"), `"Jobs"`), "the state has the queue after the approval: %v")
+				equal(c, false, strings.Contains(c.stateOf("web"), "AWS::SQS::Queue"), "the state has the queue after the approval: %v")
 			})
 		})
 	}

@@ -35,7 +35,7 @@ func (s *staging) decide(result string) {
 
 func (s *staging) wantJobs(want bool) {
 	s.Helper()
-	if has := strings.Contains(s.states(), `"Jobs"`); has != want {
+	if has := strings.Contains(s.states(), "AWS::SQS::Queue"); has != want {
 		s.Fatalf("it is %t that a stack has the queue, want %t: %s", has, want, s.states())
 	}
 }

@@ -79,14 +79,20 @@ func (t *turn) consentOf(ctx context.Context, j job) ([]plan.Consent, error) {
 }
 
 // planInEvents returns the plan of a step whose prune release 0.11.0 has postponed, or nil. That release kept only an approved plan.
-func (t *turn) planInEvents(p pendingPrune, targets []spec.Target) *stepPlan {
+func (t *turn) planInEvents(ctx context.Context, p pendingPrune, targets []spec.Target) (*stepPlan, error) {
 	for _, e := range slices.Backward(t.j.Events) {
 		inStage := len(e.Data.Position) > 0 && e.Data.Position[0] == p.Stage
-		if e.Type == eventlog.Planned && inStage && e.Data.Environment == p.Environment && e.Run != "" && e.Message != changesUnknown {
-			return &stepPlan{Step: e.Data, Run: e.Run, Stacks: stackRefsOf(targets)}
+		if e.Type != eventlog.Planned || !inStage || e.Data.Environment != p.Environment || e.Run == "" {
+			continue
 		}
+
+		h, err := t.header(ctx, e.Run)
+		if err != nil || h.Result != runlog.ResultSucceeded {
+			return nil, err
+		}
+		return &stepPlan{Step: e.Data, Run: e.Run, Stacks: stackRefsOf(targets)}, nil
 	}
-	return nil
+	return nil, nil
 }
 
 // consentFlags matches the end of the advice of planrisk.Refusal.

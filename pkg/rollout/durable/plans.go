@@ -26,9 +26,6 @@ import (
 // planConcurrency is the maximum number of plans that are computed concurrently for an approval request.
 const planConcurrency = 10
 
-// changesUnknown is the summary of a plan that has failed.
-const changesUnknown = "the changes are not known"
-
 func planKey(position []int, environment string) string { return fmt.Sprint(position, environment) }
 
 // planOf returns the plan with the given key, or nil if there is none.
@@ -250,7 +247,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 		}
 	}
 	if p.Failure != nil {
-		shown.Summary = changesUnknown
+		shown.Summary = "the changes are not known"
 		shown.Error = p.Failure.Message
 		return shown, nil
 	}

@@ -63,13 +63,15 @@ func (t *turn) prune(ctx context.Context, p pendingPrune) error {
 	if err != nil {
 		return err
 	}
-	j := job{key: "prune", approved: p.Approved, prunes: true}
+	j := job{key: "prune", approved: p.Approved, reviewed: p.Reviewed, prunes: true}
 	if j.work, err = newWork(t.order, runlog.CommandDeploy, targets, p.Options); err != nil {
 		return err
 	}
 	j.work.Options.OnDrift = ""
-	if p.Approved == nil {
-		j.reviewed = cmp.Or(p.Reviewed, t.planInEvents(p, targets))
+	if p.Approved == nil && p.Reviewed == nil {
+		if j.reviewed, err = t.planInEvents(ctx, p, targets); err != nil {
+			return err
+		}
 	}
 	if t.begun(j.key) == nil {
 		groups, err := stackgroup.Index{Objects: t.Runs.Objects, States: t.states()}.Read(ctx)
