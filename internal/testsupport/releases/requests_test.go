@@ -17,7 +17,7 @@ import (
 // The releases' data does not have every key, so the keys are also listed here. A new field adds its key, and no key may leave.
 const (
 	requestKeys = `accepted after again app assets audit caller cleanup command consented createdAt deferCleanup forecast from holder images
-		inboxKey links moves newerCdk notBefore of options planRun readOnly region reverts roleAsked root runId salt showPlan shownIn skipped
+		inboxKey keptKeys links moves newerCdk notBefore of options planRun readOnly region reverts roleAsked root runId salt showPlan shownIn skipped
 		slots stacks unreviewed upload version watch width`
 	stackKeys = `account accountPrefix approval assetNames assetUses assets cdkStorage constructs defaults dependsOn displaces displayName
 		expectedState inherits label moved name nested noEcho notificationArns parameters part passed redirected region restore
