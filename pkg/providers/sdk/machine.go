@@ -210,7 +210,7 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 		effective = collections.Merge(req.Properties, pos.Kept)
 	}
 	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread, Mark: live.mark,
-		Unstable: pos.Unstable, Warning: pos.Notes[warningNote], Stopped: pos.Stopped, Effective: effective}
+		Unstable: pos.Unstable, Warning: pos.Notes[warningNote], NotInForce: pos.NotInForce, Stopped: pos.Stopped, Effective: effective}
 }
 
 // step makes the API calls of the operation's current phase, and moves pos to the next phase when this one is finished. If wait is

@@ -70,5 +70,10 @@ const warningNote = "warning"
 // Warn sets the warning that a create or update ends with. It must not be secret.
 func (c *Call[C]) Warn(text string) { c.Note(warningNote, text) }
 
+// NotInForce reports a write that the create or update has left out. The operation goes on, and the deploy ends as PARTIAL.
+func (c *Call[C]) NotInForce(missed provider.NotInForce) {
+	c.pos.NotInForce = c.pos.NotInForce.And(&missed)
+}
+
 // Waiting says what the operation waits for if the current step ends in a wait. See provider.Progress.Waiting.
 func (c *Call[C]) Waiting(sentence string) { c.pos.waiting = sentence }

@@ -67,6 +67,8 @@ type position struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Unstable is true if the last check has found the resource below the level Settled.
 	Unstable bool `json:"unstable,omitempty"`
+	// NotInForce has what Call.NotInForce has reported.
+	NotInForce *provider.NotInForce `json:"notInForce,omitempty"`
 	// Written is true if a call of an update or a delete has succeeded. For a create, ID says that.
 	Written bool `json:"written,omitempty"`
 	// Taken is true if the service has reported that the name is taken.

@@ -199,6 +199,8 @@ type Progress struct {
 
 	// Warning is a message to report at the end of the run. The operation still counts as successful.
 	Warning string
+	// NotInForce is set if a part of a finished create or update has had no effect.
+	NotInForce *NotInForce
 
 	// Mark is that of Snapshot.
 	Mark string

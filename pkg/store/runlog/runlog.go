@@ -20,11 +20,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -215,6 +217,11 @@ type Header struct {
 	Version int64 `json:"-"`
 }
 
+// NotAllInForce reports whether the run has found that something which its template declares is not in force.
+func (h Header) NotAllInForce() bool {
+	return h.Failure.HasCode(codes.NotInForce) || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.NotInForce })
+}
+
 // Unstable is a resource that AWS was still deploying when its operation ended.
 type Unstable struct {
 	// Stack is the name of the resource's stack, which may be a nested one.
@@ -335,6 +342,8 @@ type Op struct {
 	Recreated []string `json:"recreated,omitempty"`
 	// Unsent is set if the resource refers to a recreated one, and the operation could not write all those references again.
 	Unsent *Unsent `json:"unsent,omitempty"`
+	// NotInForce is set if the operation has succeeded, but a part of it has had no effect.
+	NotInForce *provider.NotInForce `json:"notInForce,omitempty"`
 	// Stage records how far an operation that takes several calls has got. For example, a replacement may already have deleted the old
 	// resource. Stage is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
@@ -77,6 +78,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	op.Writes = p.Writes
 	op.Recreated = p.Recreated
 	op.Unstable = p.Unstable
+	op.NotInForce = p.NotInForce
 	if input.Operation.Action == plan.ActionDelete {
 		op.After = nil
 		return op, nil
@@ -143,6 +145,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	after.Attributes = workingstate.AttributesAfterWrite(after)
 	recordBaseline(after, before, input, op, p)
 	recordMark(after, before, input, op)
+	keepUnsettled(after, p.NotInForce)
 	raw, err := format.Marshal(after)
 	if err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
@@ -157,6 +160,13 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		delete(op.Masked, resourcetype.LiteralSecret)
 	}
 	return op, nil
+}
+
+// keepUnsettled marks the properties that are not in force, so that the next deploy sends them again. missed may be nil.
+func keepUnsettled(after *state.Resource, missed *provider.NotInForce) {
+	if missed != nil && len(missed.Properties) > 0 {
+		after.UnsettledProperties = collections.SortUnique(slices.Concat(after.UnsettledProperties, missed.Properties))
+	}
 }
 
 // unsupportedSnapshot returns the error for deleting a resource whose policy requires a snapshot although its type has no snapshots.

@@ -154,6 +154,9 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 	done.Attributes = Attributes(rec)
 	done.PolicyWritten = h.PolicyWritten
 	done.Recreated = h.Recreated
+	if h.NotAllInForce() { // The unsettled template makes the next deploy run the nested stack again.
+		done.NotInForce = &provider.NotInForce{Properties: []string{"TemplateURL"}, Reason: "the warnings of nested stack " + h.Stack.Name + " name them"}
+	}
 	return done, nil
 }
 

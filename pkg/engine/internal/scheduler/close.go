@@ -132,6 +132,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		warnOfFailedDeletes(h, ops, ws)
 	}
 	warnOfOperations(h, ops)
+	reportNotInForce(h, file, ops)
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)
 	nameUnstable(h, file, ops, ws.Record, unstable)
@@ -142,7 +143,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
 		warnLeftovers(h, ws, file, ops, unreverted)
 	}
-	return result, cmp.Or(err, journalErr)
+	return partialUnlessInForce(h, result), cmp.Or(err, journalErr)
 }
 
 // Deployment adds up the results of a deployment's stacks and assets, and returns the result of the deployment.

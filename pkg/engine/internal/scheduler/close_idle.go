@@ -28,5 +28,5 @@ func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, 
 	h.Diagnostics = slices.Clone(file.Warnings)
 	c.Verdict(&h, file, nil)
 	err = c.finishDeploy(ctx, &h, req, file, nil, ws)
-	return h, err == nil && !attempted()
+	return h, err == nil && !attempted() && !h.NotAllInForce()
 }

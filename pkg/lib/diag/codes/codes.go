@@ -78,6 +78,10 @@ const (
 	NestedStacksTooLarge = "nested_stacks_too_large"
 )
 
+// NotInForce is the code of a warning that something which the template declares has had no effect. A deploy with such a warning ends as
+// PARTIAL, and its failure has the same code.
+const NotInForce = "not_in_force"
+
 // ValueMadeUp is the code of the warnings about values that the sandbox has made up.
 const ValueMadeUp = "value_made_up"
 

@@ -1,0 +1,51 @@
+package scheduler
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// This file ends a deploy as PARTIAL, without a rollback, if it is known that something which the template declares is not in force.
+
+// reportNotInForce adds a warning to h for each operation that has succeeded without its whole effect. If the run has rolled back, only the
+// operations of the rollback count.
+func reportNotInForce(h *runlog.Header, file planner.File, ops map[string]runlog.Op) {
+	rolledBack := h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
+		op := ops[id]
+		if op.NotInForce == nil || op.Status != runlog.OpSucceeded || (rolledBack && !plan.RoleOf(id).Undo) {
+			continue
+		}
+
+		label := file.Display.Label(op.LogicalID)
+		summary := "not all changes of " + label + " are in force"
+		if names := op.NotInForce.Properties; len(names) > 0 && !resourcetype.IsStack(op.Type) {
+			summary = "the change of " + strings.Join(names, ", ") + " in " + label + " is not in force"
+		}
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Code: codes.NotInForce, Stack: h.Stack.Name, LogicalID: op.LogicalID, Origin: file.Display.Origins[op.LogicalID],
+			Summary: summary, Detail: op.NotInForce.Reason, Next: op.NotInForce.Next,
+		})
+	}
+}
+
+// partialUnlessInForce returns PARTIAL in place of a deploy's success if h has a warning with the code NotInForce, whether the plan, an
+// operation or the close has added it. The first such warning becomes the run's failure.
+func partialUnlessInForce(h *runlog.Header, result runlog.Result) runlog.Result {
+	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.NotInForce })
+	if i < 0 || result != runlog.ResultSucceeded || h.Command != runlog.CommandDeploy {
+		return result
+	}
+
+	first := h.Diagnostics[i]
+	h.Failure = &runlog.Failure{Code: first.Code, Summary: first.Summary, Detail: first.Detail, LogicalID: first.LogicalID}
+	return runlog.ResultPartial
+}
