@@ -109,7 +109,7 @@ func TestABucketThatIsDeletedIsEmptiedFirst(t *testing.T) {
 	p.does("deploy --recreate Files --replace --force-stateful-recreation", 0, "a part of Files")
 	p.wantObjects(0)
 	p.declare(emptyingHandler)
-	p.does("deploy", 0, "3 deleted")
+	p.does("deploy"+anyLoss, 0, "3 deleted")
 	if left := p.live("Custom::S3AutoDeleteObjects"); len(left) > 0 {
 		t.Errorf("these custom resources got no Delete: %q", left)
 	}
@@ -136,7 +136,7 @@ func TestAnEmptierWaitsForTheReaderOfItsBucket(t *testing.T) {
 	w.expect(0, "deploy Data --yes")
 	w.expect(0, "deploy Reader --yes")
 	w.synth("Data", topic(`"a"`), "Reader", topic(`"b"`))
-	w.expect(0, "deploy Data --yes", "AutoEmptier and the resources that it depends on are not deleted yet")
-	w.expect(0, "deploy Reader --yes")
+	w.expect(0, "deploy Data --yes"+anyLoss, "AutoEmptier and the resources that it depends on are not deleted yet")
+	w.expect(0, "deploy Reader --yes"+anyLoss)
 	w.expect(0, "deploy Data --yes", "5 deleted")
 }

@@ -68,7 +68,7 @@ func (a assetApp) synth(assets string, resources ...string) {
 func (a assetApp) deploy(assets string, resources ...string) {
 	a.Helper()
 	a.synth(assets, resources...)
-	a.expectRun("deploy --yes --app @", command.ExitDone)
+	a.expectRun("deploy --yes --app @"+anyLoss, command.ExitDone)
 }
 
 // collectLater runs gc with the clock advanced by 40 days, and checks which assets remain. want lists them, sorted and separated by spaces.

@@ -25,7 +25,7 @@ func bakedFlow(options string) string {
 // release rolls the app out. With an exit code other than 0, it fails its bake.
 func (w groupWorld) release(code int, texts ...string) {
 	w.Helper()
-	w.write("flow.yaml", bakedFlow("group: shop, prune: true"))
+	w.write("flow.yaml", bakedFlow("group: shop, prune: true, allowChange: ['stateful=**']"))
 	w.write("environments.yaml", "prod: {region: us-east-1}\n")
 	w.expect(0, "sandbox set-alarm errors OK")
 	if code != 0 {
@@ -72,7 +72,7 @@ func TestAnotherVariantIsNeverPruned(t *testing.T) {
 	w.expect(0, deployShop)
 	w.synth("DevApi", oneQueue, "DevData", oneQueue)
 	w.expect(1, pruneShop, "slipway refactor", "slipway destroy")
-	w.expect(0, deployShop)
+	w.expect(0, deployShop+anyLoss)
 	w.expect(1, pruneShop, "without any stack of this app")
 }
 

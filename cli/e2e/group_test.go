@@ -233,7 +233,7 @@ func TestAGroupIsNotPrunedUnlessItIsKnownToBeSafe(t *testing.T) {
 	saved := filepath.Join(w.dir, "plan.json")
 	w.expect(0, "plan --all --group shop --prune --out "+saved)
 	w.synth("Protected", oneQueue)
-	w.expect(0, deployShop)
+	w.expect(0, deployShop+anyLoss)
 	w.synth("Api", oneQueue)
 	w.expect(1, pruneShop, "protected against termination")
 	w.expect(1, "deploy --plan "+saved)
@@ -257,7 +257,7 @@ func TestAStackChangesItsGroupOnlyOnRequest(t *testing.T) {
 
 func TestARolloutPrunesTheGroupOfItsEnvironment(t *testing.T) {
 	w := newGroupWorld(t)
-	w.write("flow.yaml", "environments: {prod: {}}\nsteps:\n- {type: com.slipway.steps.deploy, environment: prod, options: {group: shop, prune: true}}\n")
+	w.write("flow.yaml", "environments: {prod: {}}\nsteps:\n- {type: com.slipway.steps.deploy, environment: prod, options: {group: shop, prune: true, allowChange: [stateful=Cron/Queue]}}\n")
 	w.write("environments.yaml", "prod: {region: us-east-1}\n")
 	start := "rollout run --environments " + filepath.Join(w.app, "environments.yaml") + " " + filepath.Join(w.app, "flow.yaml")
 	w.synth("Api", oneQueue, "Cron", oneQueue)

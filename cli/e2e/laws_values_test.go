@@ -156,7 +156,7 @@ func (w groupWorld) deployAsPlanned() map[string]bool {
 	}
 
 	events := filepath.Join(w.dir, "events.json")
-	w.expect(0, deployAll+" --json-into "+events, "!was not in the plan")
+	w.expect(0, deployAll+anyLoss+" --json-into "+events, "!was not in the plan")
 	if planlaws.CheckUpdates(w, planned.Stacks, events) == 0 {
 		w.Error("the deploy has updated nothing")
 	}

@@ -98,7 +98,7 @@ func TestAnOlderCommitOnlyWarnsOfStatelessResources(t *testing.T) {
 	w.expect(0, deployAll)
 	w.synth("Shop", withConstructs("Shop", "Alerts", asTopic))
 	w.moves()
-	w.expect(0, deployAll, "older than a move of stateless resources", "refactor --move Shop/Alarms=Shop/Alerts")
+	w.expect(0, deployAll+anyLoss, "older than a move of stateless resources", "refactor --move Shop/Alarms=Shop/Alerts")
 }
 
 func TestAnotherBranchCountsAsAnOlderCommit(t *testing.T) {

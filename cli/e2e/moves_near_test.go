@@ -21,7 +21,7 @@ func TestAnEntryThatIsNotDueIsNamed(t *testing.T) {
 	w.synth("Shop", withConstructs("Shop", "Basket/Orders", asTable, "Cart/Orders", asTable))
 	w.expect(0, deployAll)
 	w.synthCart("Shop", "Basket")
-	w.expect(0, deployAll, "1 to delete", "!does not apply")
+	w.expect(0, deployAll+anyLoss, "1 to delete", "!does not apply")
 }
 
 func TestAnEntryOfAnotherEnvironmentIsRefused(t *testing.T) {

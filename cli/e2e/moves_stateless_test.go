@@ -55,7 +55,7 @@ func TestAnOlderCommitThatLosesAnAddressAsksAndIsNotRefused(t *testing.T) {
 	w.moves()
 	w.expect(0, "diff --all --json", `"pairedWith": "Shop.`+derivedID("Api"))
 	w.expect(1, deployKeepingData, "its URL changes", "refactor --move")
-	w.expect(0, deployAll, "1 created", "1 deleted")
+	w.expect(0, deployAll+anyLoss, "1 created", "1 deleted")
 }
 
 func TestWhatAMoveCouldNotHaveKeptIsNoMiss(t *testing.T) {

@@ -102,7 +102,7 @@ func TestAnOldAddressCanBeUsedAgain(t *testing.T) {
 	w.synth("Data", tables("Orders", "Purchases"))
 	w.expect(0, deployAll, "1 to create")
 	w.synth("Data", tables("Purchases"))
-	w.expect(0, deployAll, "1 to delete")
+	w.expect(0, deployAll+anyLoss, "1 to delete")
 	w.wantLive(before...)
 }
 
@@ -163,5 +163,5 @@ func TestATargetUnderAFalseConditionIsNotDue(t *testing.T) {
 	conditional := strings.Replace(tables("Purchases"), `::Table",`, `::Table", "Condition": "Never",`, 1)
 	w.synth("Data", `{"Conditions": {"Never": {"Fn::Equals": ["a", "b"]}}, `+conditional[1:])
 	w.moves("Data.Orders", "Data.Purchases")
-	w.expect(0, deployAll, "1 to delete", "!to move")
+	w.expect(0, deployAll+anyLoss, "1 to delete", "!to move")
 }

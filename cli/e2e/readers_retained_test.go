@@ -39,7 +39,7 @@ func TestTheLastGoodCommitGetsARetainedTableBack(t *testing.T) {
 			eachReferenceKind(t, func(w groupWorld, k referenceKind) {
 				good := func() {
 					w.synthReader(k, "Orders", retainedTable("Orders", "id"))
-					w.expect(0, deployAll)
+					w.expect(0, deployAll+anyLoss)
 				}
 				good()
 				table := w.liveOf(tableType)[0]
@@ -52,14 +52,14 @@ func TestTheLastGoodCommitGetsARetainedTableBack(t *testing.T) {
 					w.synthReader(k, c.id, retainedTable(c.id, c.key))
 					w.expect(1, "deploy Data --require-approval stateful", stopped)
 					for range 2 {
-						w.expect(0, "deploy Data --yes", "still tracks the retained "+table, "stack Api", "!no longer manages", "!could not be removed")
+						w.expect(0, "deploy Data --yes"+anyLoss, "still tracks the retained "+table, "stack Api", "!no longer manages", "!could not be removed")
 					}
 					good()
 					w.wantUserValue(table)
 				}
 
 				w.synthReader(k, c.id, retainedTable(c.id, c.key))
-				w.expect(0, deployAll, "stays in AWS: ", "("+table+")", "!still tracks")
+				w.expect(0, deployAll+anyLoss, "stays in AWS: ", "("+table+")", "!still tracks")
 				w.expect(0, "diff --all --fail")
 				if !slices.Contains(w.liveOf(tableType), table) {
 					w.Fatal("the retained table is deleted")

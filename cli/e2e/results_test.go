@@ -77,5 +77,5 @@ func TestTheDeleteOfABucketWithObjectsSaysWhatToDo(t *testing.T) {
 	p.declare(emptyingHandler, taggedBucket, autoDelete)
 	p.does("deploy", 0)
 	p.declare(emptyingHandler)
-	p.does("deploy", 0, "3 deleted")
+	p.does("deploy"+anyLoss, 0, "3 deleted")
 }

@@ -200,7 +200,7 @@ func TestARevisionThatAFailedDeployHasRegisteredIsNoNewPermission(t *testing.T) 
 	w.expect(1, deployAll+" --no-rollback")
 
 	w.synth("App", templateWith(taskDefinition("app:2"), mayRun(refTo("Task"))))
-	w.expect(0, askIfBroadening, "update It", "!IAM and security group changes")
+	w.expect(0, askIfBroadening+anyLoss, "update It", "!IAM and security group changes")
 }
 
 func TestANewRevisionIsComparedWithTheLivePolicy(t *testing.T) {

@@ -44,7 +44,7 @@ func TestWhichDeletesOfOtherTypesPutDataAtRisk(t *testing.T) {
 			}
 			w.expect(1, guardedDeploy, stopped, c.says, "!No stateful resource")
 			w.write("risk.cel", "changes.exists(c, c.dataAtRisk) && !changes.exists(c, c.stateful)")
-			w.expect(0, deployAll+" --policy "+w.app+"/risk.cel")
+			w.expect(0, deployAll+anyLoss+" --policy "+w.app+"/risk.cel")
 		})
 	}
 }
@@ -62,7 +62,7 @@ func TestAStoreOfARenamedStackPutsDataAtRisk(t *testing.T) {
 			w.expect(1, guardedDeploy, stopped, says)
 			w.write("risk.cel", "changes.filter(c, c.dataAtRisk)")
 			w.expect(1, deployAll+" --policy "+w.app+"/risk.cel", "Sales/Table")
-			w.expect(0, deployAll)
+			w.expect(0, deployAll+anyLoss)
 			w.expect(0, "diff --all --fail-on stateful")
 		},
 		"only the new stack": func(w groupWorld) {
@@ -111,7 +111,7 @@ func TestASnapshotPolicyOnAFileSystemOnlyStopsItsDelete(t *testing.T) {
 	w.synth("App", templateWith(spareTopic, `"Files": {"Type": "AWS::EFS::FileSystem", "DeletionPolicy": "Snapshot", "UpdateReplacePolicy": "Snapshot"}`))
 	w.expect(0, deployAll, "has no snapshots", "--skip-final-snapshot")
 	w.synth("App", templateWith(spareTopic))
-	w.expect(2, deployAll, "--skip-final-snapshot", "!after a final snapshot")
+	w.expect(2, deployAll+anyLoss, "--skip-final-snapshot", "!after a final snapshot")
 	if len(w.liveOf("AWS::EFS::FileSystem")) != 1 {
 		t.Error("the file system is deleted")
 	}

@@ -53,7 +53,7 @@ func TestTheLevelStatefulStopsWhenAReaderSwitchesToAnotherStore(t *testing.T) {
 			w.synthShop(k, "Data", "other", false)
 			w.expect(1, guardedDeploy, stopped, "Data/Orders is replaced", "Api/User switches")
 			if k.weak {
-				w.expect(0, "deploy Data --yes")
+				w.expect(0, "deploy Data --yes"+anyLoss)
 				w.expect(1, guardedDeploy, stopped, "switches from Data-Orders-")
 			}
 		},
@@ -166,7 +166,7 @@ func TestWhichValuesSwitchAStore(t *testing.T) {
 // A revert destroys no stack, so it does not change the stack that has the table in use.
 func TestARevertAsksBeforeAReaderLeavesTheTableOfANewerStack(t *testing.T) {
 	eachReferenceKind(t, func(w groupWorld, k referenceKind) {
-		w.write("flow.yaml", "{environments: {prod: null}, steps: [{type: deploy, environment: prod}]}")
+		w.write("flow.yaml", "{environments: {prod: null}, steps: [{type: deploy, environment: prod, options: {allowChange: ['stateful=**']}}]}")
 		for _, home := range []string{"Data", "Storage"} {
 			w.synthShop(k, home, "id", false)
 			w.expect(0, "rollout run "+filepath.Join(w.app, "flow.yaml"))

@@ -70,6 +70,11 @@ func TestARunRefusesARiskThatItsPlanLacked(t *testing.T) {
 
 			// With --yes, only the stack's own run makes the check.
 			w.putValue(e.from)
+			if e.typeName == anotherTable.typeName && e.to == anotherTable.to { // That is a loss, so a warning is not enough.
+				w.changingValue(e.to).expect(1, deployAll+" --tags a=b", "--allow-change stateful=Tables/Table")
+				w.wantProperty(e.typeName, ":"+e.from)
+				return
+			}
 			w.changingValue(e.to).expect(0, deployAll+" --tags a=b", unshownRisk)
 			w.wantProperty(e.typeName, ":"+e.to)
 		})
@@ -161,7 +166,7 @@ func TestASwitchToANewTableIsFollowedThroughSSM(t *testing.T) {
 
 			w.synth("Data", templateWith(published("Orders"), published("Drafts")), "App<Data", app("Drafts"))
 			w.expect(1, guardedDeploy, stopped, "switches from Data/Orders", "the new, empty resource Data/Drafts")
-			w.expect(0, "deploy --all --require-approval broadening")
+			w.expect(0, "deploy --all --require-approval broadening"+anyLoss)
 			w.wantProperty(anotherTable.typeName, "TABLE:Data-Drafts")
 		})
 	}

@@ -74,7 +74,7 @@ func TestTheNameOfARestoredTableLeadsToItsImport(t *testing.T) {
 			w.restoreByHand("Orders", "restored")
 			w.synthIn(c.nested, streamingTable(c.policy, `"TableName": "restored",`), parameterWithValue(streamOfOrders))
 
-			u := w.user(deployAll + c.flags)
+			u := w.user(deployAll + c.flags + " --allow-change stateful=**/Reader")
 			u.Stores = nil // The old table is meant to leave the stack.
 			w.getOut(u, "the name restored is taken")
 
@@ -96,12 +96,12 @@ func TestAnAppReturnsToItsRetainedTable(t *testing.T) {
 	w.expect(0, deployAll)
 	original := w.deployed("Orders").PhysicalID
 	w.synthIn(false, streamingTable("Retain", `"TableName": "mistake",`), parameterWithValue(streamOfOrders))
-	w.expect(0, deployAll)
+	w.expect(0, deployAll+anyLoss)
 
 	w.synthIn(false, streamingTable("Retain", ""), parameterWithValue(streamOfOrders))
 	w.expect(0, "state rm Shop Orders --yes")
 	w.expect(0, "import Shop --yes --resource Orders="+original)
-	w.expect(0, deployAll)
+	w.expect(0, deployAll+anyLoss)
 
 	w.wantRestored(original, "StreamArn")
 }
@@ -126,7 +126,7 @@ func TestAnotherStackSwitchesToARestoredResource(t *testing.T) {
 
 			w.expect(0, "state rm Data Orders --yes")
 			w.expect(0, "import Data --resource Orders=restored --yes")
-			w.expect(0, deployAll)
+			w.expect(0, deployAll+anyLoss)
 
 			w.wantRestored("restored", attribute)
 		})
