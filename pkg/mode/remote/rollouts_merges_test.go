@@ -387,9 +387,11 @@ func TestAMergeWaitsForADeployThatHasNotAskedYetOrIsApproved(t *testing.T) {
 	next.wantWaitFor(approved)
 	approved.wantStatus("SUCCEEDED")
 
-	// The rollout submits its deploy, which does not run yet.
-	_, err := durable.Handle(p.ctx, toJSON(t, durable.Input{Action: "advance", Rollout: next.id, Execution: next.execution}), p.admitter.Do)
-	p.must(err)
+	// The rollout plans again, because its stack has changed. It then submits its deploy, which does not run yet.
+	p.order.ID = next.id
+	p.executionName = next.execution
+	p.execute(p.nextRun())
+	p.nextRun()
 	last := p.merge("last", toProduction)
 	last.wantWaitFor(next)
 
