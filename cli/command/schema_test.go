@@ -158,7 +158,7 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 // tour is a sequence of slipway commands to run against the simulated AWS. Run in this order, they print each kind of JSON document.
 var tour = []struct{ document, line string }{
 	{"version", "version"}, {"schemas", "schema"}, {"failure", "schema none"}, {"checks", "doctor --local=false"},
-	{"policy", "policy check"}, {"explained", "policy explain AIDA deploy line"},
+	{"policy", "policy put app/policy.json --yes"}, {"policy", "policy check"}, {"explained", "policy explain AIDA deploy line"},
 	{"runs", "runs list"}, {"records", "state list"}, {"resources", "sandbox list"}, {"rollouts", "rollout list"},
 	{"stacks", "list"}, {"synth", "synth"}, {"diff", "diff"}, {"plan", "plan -o plan.json"}, {"plan", "show plan.json"}, {"rehearsal", "rehearse"}, {"rehearsal", "rehearse --fail-at Behind"},
 	{"published", "publish-assets"}, {"result", "deploy"},
@@ -185,6 +185,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	}
 	p := clitest.NewProject(t)
 	p.Write("flow.json", `{"steps": [{"type": "com.gitlab.cd.steps.approval"}]}`)
+	p.Write("policy.json", `{"version": 1, "rules": [{"principals": ["AIDA"], "stacks": ["line"]}]}`)
 	p.Write("line.template.json", `{"Parameters": {"Name": {"Type": "String", "Default": "free"}}, "Outputs": {"Key": {"Value": {"Ref": "Behind"}}},
 		"Conditions": {"Taken": {"Fn::Equals": [{"Ref": "Name"}, "taken"]}}, "Resources": {
 		"First": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "taken"}, "Metadata": {"aws:cdk:path": "Line/First/Resource"}},
