@@ -63,6 +63,7 @@ var harmlessFields = map[string]string{
 	"it only relaxes the check against the caller's own plan, which is optional, and an approval ignores it": `admission.Submission: unreviewed`,
 	"consent to a loss needs no permission, forces no replacement, and skips no approval that a rule's when selects": `admission.Submission: consented
 		plan.Consent: stack logicalId physicalId anyPhysicalId`,
+	"only the caller gets the live values, and the right to check for drift covers them": `tasks.DriftInput: showValues`,
 	"it can only make the run do less, or refuse it": `admission.Submission: planRun
 		admission.Stack: dependsOn terminationProtection
 		request.Task: dryRun seen

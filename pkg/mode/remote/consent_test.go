@@ -76,7 +76,7 @@ var unattendedDeploys = map[string]func(s *staging, files map[string]string) str
 	"a rollout": func(s *staging, files map[string]string) string {
 		s.must(s.beginApp(files, toStaging))
 		events := s.advanceTo("", max(len(s.stateKeys()), len(files)-1))
-		return strings.ToUpper(string(events[len(events)-1].Type)) + string(toJSON(s, events))
+		return strings.ToUpper(events[len(events)-1].Type) + string(toJSON(s, events))
 	},
 }
 

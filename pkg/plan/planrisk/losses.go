@@ -48,7 +48,7 @@ func FindLosses(v plan.StackView, evidence func(diff.Change) Evidence) (losses [
 
 	for _, risk := range DataRisks(v) {
 		r := judgedRisk{DataRisk: risk, Evidence: evidence(risk.Change), view: &v}
-		r.Origin.ConstructPath = cmp.Or(r.Origin.ConstructPath, r.Evidence.ConstructPath)
+		r.Origin.ConstructPath = cmp.Or(r.Origin.ConstructPath, r.ConstructPath)
 		losses = append(losses, r.losses()...)
 	}
 	return losses
