@@ -140,6 +140,8 @@ type Planned struct {
 	DeferCleanup bool `json:"deferCleanup,omitempty"`
 	// Slots are the owners of the slots that concern several stacks.
 	Slots []SlotHolder `json:"slots,omitempty"`
+	// Uncompared has the names of the stack and those of its nested stacks that the plan of the deployment could not compare.
+	Uncompared []string `json:"uncompared,omitempty"`
 	// KeptKeys has the encryption keys that are retained because data that stays in AWS needs them. It maps a key's physical ID to that data.
 	KeptKeys map[string]string `json:"keptKeys,omitempty"`
 	// Forecast is what the plan of the deployment knows about the values between stacks.

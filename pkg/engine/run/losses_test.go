@@ -207,6 +207,25 @@ func TestAStacksOwnRunRefusesALossThatThePlanCouldNotCompare(t *testing.T) {
 	w.succeeded(w.deployApp(allowingLossOf("App~Kid/Jobs"), stack("new")), lives(2))
 }
 
+func TestAStacksOwnRunRefusesAFirstPruneThatThePlanCouldNotCompare(t *testing.T) {
+	w := newWorld(t)
+	// The condition of the nested stack depends on a topic that does not exist yet.
+	upload := object{"Type": "Custom::CDKBucketDeployment", "Condition": "Wanted", "Properties": object{
+		"ServiceToken": "arn:aws:lambda:eu-west-1:1:function:f", "DestinationBucketName": "site", "Prune": true,
+	}}
+	inner := with(resources(object{"Upload": upload}), object{
+		"Parameters": object{"P": object{"Type": "String"}},
+		"Conditions": object{"Wanted": object{"Fn::Not": []any{object{"Fn::Equals": []any{ref("P"), "none"}}}}},
+	})
+	all := object{"T": topic(object{})}
+	s := taker(all)
+	all["Kid"], s.nested = w.nesting(inner, object{"P": ref("T")}, nil)
+
+	w.failed(w.deployAll(s), lives(0), because("Kid", "--allow-change stateful=App~Kid/Upload"))
+
+	w.succeeded(w.deployApp(allowingLossOf("App~Kid/Upload"), s), lives(2))
+}
+
 func TestADeleteThatHasFailedNeedsNoNewConsent(t *testing.T) {
 	for _, returns := range []bool{false, true} {
 		w := newWorld(t, "returns ", returns)

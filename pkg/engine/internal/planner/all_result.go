@@ -122,6 +122,7 @@ func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request,
 	if isDeploy {
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
 		own.Accepted = d.accepted
+		own.Uncompared = uncomparedIn(d.Plans[i : i+1])
 	}
 	_, own.DeferCleanup = d.Cleanups[s.ID()]
 	return own, unchanged

@@ -11,7 +11,8 @@ import (
 )
 
 // This file marks the data that a handler of the CDK deletes when it first acts on a bucket or a log group. That is harmless if the same
-// deployment creates the target, so only the plans of a whole deployment can tell.
+// deployment creates the target, so only the plans of a whole deployment can tell. A stack's own run looks only if those could not compare
+// the stack.
 
 // handlerTargets is what a deployment does that makes such a first request harmless.
 type handlerTargets struct {

@@ -144,3 +144,13 @@ func acceptedIn(plans []*Stack) (consents []plan.Consent) {
 	}
 	return consents
 }
+
+// uncomparedIn returns request.Planned.Uncompared for the run of a stack.
+func uncomparedIn(family []*Stack) (names []string) {
+	for _, p := range withNested(family) {
+		if p.isUndecided() {
+			names = append(names, p.View.Stack)
+		}
+	}
+	return names
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -36,6 +37,9 @@ func (c *planning) findOwnLosses(ctx context.Context) error {
 		return err
 	}
 
+	if c.wasUncompared() {
+		c.markForeignLosses(ctx)
+	}
 	if c.req.Options.ForceStatefulRecreation {
 		c.markOwnLosses()
 		return nil
@@ -52,6 +56,24 @@ func (c *planning) findOwnLosses(ctx context.Context) error {
 		c.markOwnLosses()
 	}
 	return nil
+}
+
+// wasUncompared reports whether the plan of the deployment lacks the stack's changes. It has no plan of a stack within an uncompared one.
+func (c *planning) wasUncompared() bool {
+	return slices.ContainsFunc(c.req.Uncompared, func(name string) bool {
+		return c.stack.Name == name || strings.HasPrefix(c.stack.Name, state.NestedStackName(name, ""))
+	})
+}
+
+// markForeignLosses marks what a handler's first request or a preview deletes in a resource that the stack may not have. The run does not
+// know what other stacks of the deployment have just created, so it takes such a resource to have data.
+func (c *planning) markForeignLosses(ctx context.Context) {
+	alone := c.newDeployment(c.req)
+	alone.at = c.at
+	alone.plans = []*Stack{c.plan}
+
+	markHandlerTargets(alone.plans)
+	alone.findOutsideUses(ctx)
 }
 
 // searchesSwitches reports whether a stack's own run has to search for all of its switches. If it is held to a plan that has the stack's
