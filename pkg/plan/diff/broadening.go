@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -103,10 +104,12 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 		t := transition{Change: c}
 		var had map[string]any
 		var physicalID string
+		var route provider.Route
 		if rec != nil && rec.Resources[c.LogicalID] != nil {
 			was := rec.Resources[c.LogicalID]
 			had = was.Properties
 			physicalID = was.PhysicalID
+			route = writerOf(was)
 			t.before = reader.read(was.ResourceType, had)
 			ending.setHolders(t.before.grants, was.ResourceType, physicalID)
 			t.opened = webACLs.lost(c, was)
@@ -117,7 +120,7 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 			wanted := desired(c.LogicalID)
 			t.after = reader.read(c.Type, withOpenPolicy(c.Type, had, wanted))
 			ending.setHolders(t.after.grants, c.Type, physicalID)
-			t.opened = append(t.opened, lostGuards(c, had, wanted)...)
+			t.opened = append(t.opened, lostGuards(c, had, withKept(wanted, keptSettings(c, route, had, wanted)))...)
 		}
 		list = append(list, egress.closing(t))
 	}

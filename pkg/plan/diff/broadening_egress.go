@@ -3,6 +3,8 @@ package diff
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -27,6 +29,7 @@ func (r egressRules) closing(t transition) transition {
 	if wasClosed {
 		t.before.grants = withoutDefaultEgress(t.before.grants)
 	}
+	wasClosed = wasClosed || (staysRestricted(group) && !t.MayReplace)
 
 	if t.Action != ActionUpdate { // A new group starts with the default rule, and has another ID.
 		group = nil
@@ -36,6 +39,19 @@ func (r egressRules) closing(t transition) transition {
 		t.after.grants = withoutDefaultEgress(t.after.grants)
 	}
 	return t
+}
+
+// staysRestricted reports whether a group has inline egress rules whose removal does not bring the default rule back. The SDK provider
+// only revokes them, except for a rule that allows all traffic. CloudFormation's handler is not known to do the same.
+func staysRestricted(group *state.Resource) bool {
+	if group == nil || writerOf(group) != provider.RouteSDK {
+		return false
+	}
+
+	rules := jsonvalue.Objects(group.Properties["SecurityGroupEgress"])
+	return len(rules) > 0 && !slices.ContainsFunc(rules, func(rule map[string]any) bool {
+		return readable(rule["IpProtocol"]) == "-1" && rule["CidrIp"] == "0.0.0.0/0"
+	})
 }
 
 // deployedFor reports whether the state has a rule for a group.

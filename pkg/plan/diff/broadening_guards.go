@@ -21,7 +21,7 @@ func lostGuard(allows, path, on string) remainder {
 }
 
 // lostGuards returns the guards that a resource had, and is not known to keep. A part that is added or removed loses none.
-// A removed setting has its default even if an update leaves it as it is, because no later plan would show its loss.
+// desired includes the removed settings that keep their values.
 func lostGuards(c Change, had, desired map[string]any) (lost []remainder) {
 	if c.Action == ActionCreate {
 		return nil

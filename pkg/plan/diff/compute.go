@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -160,7 +159,8 @@ func (d *differ) describe(change *Change, was *state.Resource, desired map[strin
 	if change.Action == ActionUpdate {
 		was, desired := d.result.Judged(change.LogicalID, was, desired)
 		d.tableUpdate(change, was.Properties, desired)
-		d.diags = append(d.diags, updateWarnings(*change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)
+		markKept(change, keptSettings(*change, writerOf(was), was.Properties, desired))
+		d.diags = append(d.diags, updateWarnings(*change, writerOf(was), was.Properties, desired)...)
 	}
 }
 

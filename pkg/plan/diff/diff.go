@@ -213,6 +213,8 @@ type PropertyChange struct {
 	Judged bool `json:"judged,omitempty"`
 	// FromSSM is true if Old or New has the value of a plain SSM parameter in place of a dynamic reference.
 	FromSSM bool `json:"fromSsm,omitempty"`
+	// Kept is true if the template no longer has the setting, and the update leaves its value in AWS as it is.
+	Kept bool `json:"kept,omitempty"`
 }
 
 // Property returns the top-level property that the change is in.

@@ -31,8 +31,8 @@ func TestThePlanWarnsOfWhatAnUpdateDoesNotShow(t *testing.T) {
 		},
 		{
 			"a setting in a list entry that moves", "ApiGateway::Stage",
-			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"GET","LoggingLevel":"INFO"},{"HttpMethod":"PUT","LoggingLevel":"INFO"}]`,
-			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"PUT"}]`, "R keeps its current MethodSettings.1.LoggingLevel",
+			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"GET","CacheTtlInSeconds":60},{"HttpMethod":"PUT","CacheTtlInSeconds":60}]`,
+			`"RestApiId":"a","MethodSettings":[{"HttpMethod":"PUT"}]`, "R keeps its current MethodSettings.1.CacheTtlInSeconds",
 		},
 		{
 			"a setting in a map", "ApiGateway::UsagePlan", `"ApiStages":[{"Stage":"s","Throttle":{"/a/GET":{"BurstLimit":1,"RateLimit":2}}}]`,

@@ -2,8 +2,10 @@ package drift
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
@@ -16,7 +18,8 @@ func (u update) dropStale(baseline, live map[string]any, drifted, unread []strin
 		was := t.normalize(path, u.sentBefore[name])
 		is := t.normalize(path, u.sent[name])
 		now := t.normalize(path, live[name])
-		if text(was) == text(is) || redacted(now) || (is == nil && resourcetype.Of(u.ResourceType).Kept(name)) {
+		kept := is == nil && resourcetype.Of(u.ResourceType).Kept(name) && !u.resets(name)
+		if text(was) == text(is) || redacted(now) || kept {
 			continue
 		}
 		_, returned := live[name]
@@ -37,6 +40,13 @@ func (u update) dropStale(baseline, live map[string]any, drifted, unread []strin
 		}
 	}
 	return unknown
+}
+
+// resets reports whether the update has reset a property, or a field of it, that AWS would have kept.
+func (u update) resets(property string) bool {
+	return slices.ContainsFunc(provider.ForcedResets(u.ResourceType, u.sentBefore, u.sent), func(s provider.RemovedSetting) bool {
+		return strings.HasPrefix(s.Path+".", property+".")
+	})
 }
 
 // hasRemoved reports whether a live value still has a field that the update has removed from the template.

@@ -105,6 +105,9 @@ func (o Options) withLive(pc diff.PropertyChange) []Entry {
 	if pc.Path == resourcetype.LiteralSecret {
 		return keysOfSecret(c)
 	}
+	if pc.Kept && !pc.ChangedOutside {
+		return []Entry{{Path: c.label, OldPath: c.oldPath, Kind: Value, Old: oneLine(c.old), New: "(kept)"}}
+	}
 	if !pc.ChangedOutside {
 		if c.isEditedItem() {
 			return o.insideDocuments(c, c.old, c.new)

@@ -22,7 +22,8 @@ func (a *audit) checkStaleRead(name string, before *state.Resource) {
 	drift.AfterUpdate(nil, before, &stale, []string{}, nil)
 	subject := drift.Subject{Resource: &stale}
 	found, _ := subject.Compare(a.entry.ObservedProperties)
-	kept := stale.Properties[name] == nil && resourcetype.Of(a.c.Type).Kept(name) // A deploy does not reset it.
+	reset := len(provider.ForcedResets(a.c.Type, map[string]any{name: before.Properties[name]}, stale.Properties)) > 0
+	kept := stale.Properties[name] == nil && resourcetype.Of(a.c.Type).Kept(name) && !reset
 	if kept || !slices.Contains(drift.Properties(found), name) {
 		return
 	}

@@ -193,6 +193,17 @@ CloudFormation applies it in an update.
 			row(b, name, quoted(strings.Fields(r.Kept)...), strings.Join(resets, ", "), link(r.Source.Name, r.Source.URL))
 		}
 	}
+	writeForcedResets(b)
+}
+
+func writeForcedResets(b *strings.Builder) {
+	b.WriteString("\n### Forced resets\n\nThese overrule the column \"Kept\" on every route, because the kept value would expose something or cost money.\n\n" +
+		"| Type | Setting | Reset to | Condition | Source |\n|---|---|---|---|---|\n")
+	for _, name := range typesWithRemovals() {
+		for _, r := range resourcetype.ForcedResetsOf(name) {
+			row(b, name, quoted(r.Path), quoted(sdk.Text(r.Value)), r.Only.Says, link(r.Source.Name, r.Source.URL))
+		}
+	}
 }
 
 // laws lists the rules that every provider must obey, each with its explanation.

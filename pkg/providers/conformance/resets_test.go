@@ -31,8 +31,16 @@ func unsourced(typeName string, results map[string]any) (problems []string) {
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		stated := resourcetype.Of(typeName).Reset(name)
 		_, described := stated.(resourcetype.Described)
+
+		kept := resourcetype.Of(typeName).Kept(name)
+		for _, forced := range resourcetype.ForcedResetsOf(typeName) {
+			if forced.Path == name && forced.Only.Holds == nil {
+				stated, kept = forced.Value, false
+			}
+		}
+
 		switch value := results[name]; {
-		case empty(value), resourcetype.Of(typeName).Kept(name), described:
+		case empty(value), kept, described:
 		case stated == nil:
 			problems = append(problems, fmt.Sprintf("%s resets %s to %s without a source: name one in Removals of package resourcetype, or keep the value", typeName, name, text(value)))
 		case !sdk.Covers("", "", value, stated):
@@ -83,6 +91,20 @@ func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
 				if typ.At(strings.Split(path, ".")) == nil {
 					t.Errorf("%s has no property %s", name, path)
 				}
+			}
+		}
+	}
+}
+
+// A rollback restores the former value only of a setting that is listed as kept. So does an update for which the reset's condition fails.
+func TestEveryForcedResetOverrulesAKeptSetting(t *testing.T) {
+	for facts := range resourcetype.All() {
+		for _, r := range resourcetype.ForcedResetsOf(facts.Type) {
+			if !facts.Kept(r.Path) {
+				t.Errorf("%s of %s is not listed as kept", r.Path, facts.Type)
+			}
+			if r.Source.URL == "" {
+				t.Errorf("%s resets %s without a source", facts.Type, r.Path)
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/providers/internal/resets"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -269,7 +270,7 @@ func (o *operation) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	change, err := o.desired(o.withName(o.req.Properties, current.Properties))
+	change, err := o.desired(o.withName(resets.Apply(o.req, nil).Properties, current.Properties))
 	if err != nil {
 		return err
 	}

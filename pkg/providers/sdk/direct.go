@@ -177,6 +177,8 @@ type Call[C any] struct {
 	Client C
 	// Doubt is true if an earlier call of this operation has an unknown outcome, and may already have created the resource.
 	Doubt bool
+	// declared is the request as the templates have it, without the resets and the former values of an update.
+	declared provider.Request
 	// unmarked is true if the create is sent without the tag that identifies the operation (MarkKey). It is copied from position.Unmarked.
 	unmarked bool
 	pos      *position

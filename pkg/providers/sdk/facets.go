@@ -18,7 +18,16 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 		if !f.due(c, pos.Operation) {
 			continue
 		}
-		current, err := m.onLive(ctx, c, f)
+
+		needed, err := m.withNeededResets(ctx, c, f)
+		if err != nil {
+			return err
+		}
+		if !f.due(needed, pos.Operation) {
+			continue
+		}
+
+		current, err := m.onLive(ctx, needed, f)
 		if err != nil {
 			return err
 		}

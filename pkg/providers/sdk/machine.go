@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/providers/internal/resets"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
@@ -124,11 +125,15 @@ func (m *machine[C]) call(req provider.Request, pos *position) *Call[C] {
 	if pos.Operation == opCreate || pos.Phase == phaseSetup {
 		req.Previous = nil
 	}
+	declared := req
 	if pos.Operation == opUpdate {
-		req = m.effective(req)
+		req = m.effective(resets.Apply(req, nil))
 	}
 	unknown := req.Repeat && !pos.Unsent || pos.UnknownCreates > 0
-	return &Call[C]{Request: req, Client: m.client(req.Account, req.Region), Doubt: unknown, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now()}
+	return &Call[C]{
+		Request: req, Client: m.client(req.Account, req.Region), Doubt: unknown,
+		declared: declared, unmarked: pos.Unmarked, pos: pos, now: m.clock.Now(),
+	}
 }
 
 // run resumes an operation from its saved progress, and continues until the operation ends or has to wait.

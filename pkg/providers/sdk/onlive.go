@@ -43,8 +43,11 @@ func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[
 	merged.Previous = collections.Merge(c.Previous)
 	for _, name := range f.Properties {
 		if all[name] == nil {
-			// An API may keep what a request omits, so a linked value that the template lacks is reset like a removed one.
-			if now := live.Properties[name]; slices.Contains(linked, name) && f.Defaults[name] != nil && !blank(now) {
+			// An API may keep what a request omits, so a linked value that the template lacks is reset like a removed one. A removed one may
+			// be kept, except in a rollback.
+			now := live.Properties[name]
+			kept := provider.KeptWhenRemoved(c.Type, name, now) && !c.Undoing
+			if slices.Contains(linked, name) && f.Defaults[name] != nil && !blank(now) && !kept {
 				merged.Previous[name] = now
 			}
 			continue

@@ -8,9 +8,11 @@ import (
 
 var roleWithLongSessions = exchange{"GetRole", "", "<Role><RoleName>r</RoleName><MaxSessionDuration>7200</MaxSessionDuration></Role>"}
 
-func TestARoleKeepsItsRemovedSessionDurationAndLosesItsDescription(t *testing.T) {
+func TestARoleLosesItsRemovedSessionDurationAndDescription(t *testing.T) {
+	reset := exchange{"GetRole", "", "<Role><RoleName>r</RoleName><MaxSessionDuration>3600</MaxSessionDuration></Role>"}
+
 	runScript(t, updating("AWS::IAM::Role", "r", `{"Description": "d", "MaxSessionDuration": 7200}`, `{}`), "",
-		exchange{"UpdateRole", "Description=& !MaxSessionDuration", "<R><UpdateRoleResult/></R>"}, roleWithLongSessions)
+		roleWithLongSessions, exchange{"UpdateRole", "Description=& MaxSessionDuration=3600", "<R><UpdateRoleResult/></R>"}, reset)
 }
 
 func TestARollbackRestoresTheSessionDurationOfARole(t *testing.T) {

@@ -83,7 +83,7 @@ func TestWhatARemovalAndItsRollbackSend(t *testing.T) {
 		{
 			"SQS::Queue", `{"DeduplicationScope":"messageGroup","FifoThroughputLimit":"perMessageGroupId","MaximumMessageSize":2048,
 				"SqsManagedSseEnabled":false,"KmsMasterKeyId":"k"}`, `{}`, `{}`,
-			`"MaximumMessageSize":"262144" "KmsMasterKeyId":"" !Dedup !Fifo !Sse`, `"SqsManagedSseEnabled":"true"`,
+			`"MaximumMessageSize":"262144" "KmsMasterKeyId":"" !Dedup !Fifo "SqsManagedSseEnabled":"true"`, `"SqsManagedSseEnabled":"true"`,
 		},
 		{
 			"ElasticLoadBalancingV2::TargetGroup", `{"TargetGroupAttributes":[{"Key":"stickiness.enabled","Value":"true"}]}`, `{"TargetGroupAttributes":[]}`,
@@ -106,8 +106,10 @@ func TestWhatARemovalAndItsRollbackSend(t *testing.T) {
 
 func TestARouteKeepsItsAuthorizerUntilItsTypeIsNone(t *testing.T) {
 	const route, guarded = "AWS::ApiGatewayV2::Route", `{"ApiId":"a","AuthorizationType":"JWT","AuthorizerId":"z","AuthorizationScopes":["s"]}`
+	live := exchange{"GetRoute", "", `{"authorizationType":"JWT","authorizerId":"z","authorizationScopes":["s"]}`}
+	runScript(t, updating(route, "r", guarded, `{"ApiId":"a"}`), "", live, exchange{"UpdateRoute", "!authoriz", "{}"}, live)
+
 	read := exchange{"GetRoute", "", "{}"}
-	runScript(t, updating(route, "r", guarded, `{"ApiId":"a"}`), "", read, exchange{"UpdateRoute", "!authoriz", "{}"}, read)
 	runScript(t, updating(route, "r", guarded, `{"ApiId":"a","AuthorizationType":"NONE"}`), "", read, exchange{"UpdateRoute", `NONE "authorizerId":""`, "{}"}, read)
 }
 

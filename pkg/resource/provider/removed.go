@@ -29,11 +29,13 @@ type RemovedSetting struct {
 	// Value is the value that the setting is reset to, or nil if the setting keeps its old value. If the reset value depends on the resource,
 	// Value describes it in words.
 	Value any
+	// Forced is the rule for a reset that AWS would not make by itself, and nil for any other setting.
+	Forced *resourcetype.ForcedReset
 }
 
 // RemovedSettings lists the settings that an update removes from the template, sorted by path. Each entry says whether the setting keeps
 // its value or is reset. If Cloud Control manages the resource, the list has only the settings for which CloudFormation's behavior is
-// known.
+// known, and the forced resets.
 func RemovedSettings(typeName string, route Route, old, desired map[string]any) []RemovedSetting {
 	found := map[string]RemovedSetting{}
 	for _, rule := range resourcetype.Of(typeName).Removals {
@@ -58,7 +60,63 @@ func RemovedSettings(typeName string, route Route, old, desired map[string]any) 
 			}
 		}
 	}
-	return slices.SortedFunc(maps.Values(found), func(a, b RemovedSetting) int { return strings.Compare(a.Path, b.Path) })
+
+	addKeptTogether(found, typeName, old, desired)
+	addForcedResets(found, typeName, old, desired)
+	return slices.SortedFunc(maps.Values(found), byPath)
+}
+
+func byPath(a, b RemovedSetting) int { return strings.Compare(a.Path, b.Path) }
+
+// addKeptTogether adds the properties that stay with a kept one, as the authorizer of a route does with its type.
+func addKeptTogether(found map[string]RemovedSetting, typeName string, old, desired map[string]any) {
+	replacing, _ := resourcetype.ReplacingOf(typeName)
+	group := strings.Fields(replacing.KeptTogether)
+	if slices.ContainsFunc(group, func(name string) bool { return desired[name] != nil }) {
+		return
+	}
+
+	for _, name := range group {
+		if old[name] != nil {
+			found[name] = RemovedSetting{Path: name, Old: old[name]}
+		}
+	}
+}
+
+// addForcedResets overrules the kept settings. If one field of a kept object is reset, its other fields are listed in its place.
+func addForcedResets(found map[string]RemovedSetting, typeName string, old, desired map[string]any) {
+	for _, reset := range ForcedResets(typeName, old, desired) {
+		property, _, nested := strings.Cut(reset.Path, ".")
+		if fields, isObject := found[property].Old.(map[string]any); nested && isObject {
+			delete(found, property)
+			for name, was := range fields {
+				found[property+"."+name] = RemovedSetting{Path: property + "." + name, Old: was}
+			}
+		}
+		found[reset.Path] = reset
+	}
+}
+
+// ForcedResets lists the removed settings that an update resets although AWS would keep them, sorted by path.
+func ForcedResets(typeName string, old, desired map[string]any) (found []RemovedSetting) {
+	for _, rule := range resourcetype.ForcedResetsOf(typeName) {
+		remaining := desired
+		if property, _, nested := strings.Cut(rule.Path, "."); nested && desired[property] == nil {
+			// The fields of a removed object are removed too. The items of a removed list are deleted, and need no reset.
+			if _, isObject := old[property].(map[string]any); isObject {
+				remaining = map[string]any{property: map[string]any{}}
+			}
+		}
+
+		for at, was := range removedAt(old, remaining, rule.Path) {
+			if rule.AppliesTo(was, desired) {
+				found = append(found, RemovedSetting{Path: at, Old: was, Value: rule.Value, Forced: &rule})
+			}
+		}
+	}
+
+	slices.SortFunc(found, byPath)
+	return found
 }
 
 // removedAttributes yields the entries that an update removes from a list of load balancing attributes. Removed attributes keep their

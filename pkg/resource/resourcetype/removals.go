@@ -13,7 +13,7 @@ import (
 type Removal struct {
 	Source Source
 	// Kept is a space-separated list of the settings that keep their values. A nested setting is written as a dotted path, in which * matches
-	// every entry of a list or map.
+	// every entry of a list or map. A ForcedReset overrules this list.
 	Kept string
 	// Resets lists the settings that are reset when they are removed from the template, with their reset values.
 	Resets map[string]any
@@ -24,7 +24,8 @@ type Described string
 
 type values = map[string]any
 
-// Kept reports whether a setting keeps its value in AWS after the setting is removed from the template.
+// Kept reports whether a setting keeps its value in AWS after the setting is removed from the template, unless it gets a
+// ForcedReset. provider.RemovedSettings knows both.
 func (f *Facts) Kept(path string) bool {
 	return slices.ContainsFunc(f.Removals, func(r Removal) bool { return slices.Contains(strings.Fields(r.Kept), path) })
 }

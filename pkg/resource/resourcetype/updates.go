@@ -16,7 +16,11 @@ type Replacing struct {
 	Linked []string
 	// Derived has the properties that a read computes or lacks, or that identify the resource. They are never sent back.
 	Derived string
+	// KeptTogether has linked properties that all keep their values if the template has none of them.
+	KeptTogether string
 }
+
+const routeLogin = "AuthorizationType AuthorizerId AuthorizationScopes"
 
 var appSyncCode = Replacing{
 	Linked: []string{
@@ -31,7 +35,7 @@ var replacing = map[string]Replacing{
 	"AWS::ApiGatewayV2::Integration": {Linked: []string{
 		"ConnectionType ConnectionId", "IntegrationType IntegrationSubtype IntegrationUri", "IntegrationType PayloadFormatVersion",
 	}},
-	"AWS::ApiGatewayV2::Route": {Linked: []string{"AuthorizationType AuthorizerId AuthorizationScopes"}},
+	"AWS::ApiGatewayV2::Route": {Linked: []string{routeLogin}, KeptTogether: routeLogin},
 	"AWS::AppSync::ApiKey":     {},
 	"AWS::AppSync::DataSource": {Linked: []string{
 		"Type DynamoDBConfig ElasticsearchConfig EventBridgeConfig HttpConfig LambdaConfig OpenSearchServiceConfig RelationalDatabaseConfig",

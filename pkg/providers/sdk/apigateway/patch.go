@@ -122,6 +122,7 @@ func patch(before, desired, live fields, undoing bool) (operations []any) {
 			operations = append(operations, doc{"op": "remove", "path": f.group})
 			delete(there, f.group)
 		case f.defaultValue == "kept", strings.HasPrefix(f.defaultValue, "rollback:") && !undoing:
+		case f.patchMode == scalar && there[f.key()].value == f.defaultValue:
 		case f.patchMode == scalar || f.patchMode == limit:
 			operations = append(operations, doc{"op": "replace", "path": f.path, "value": strings.TrimPrefix(f.defaultValue, "rollback:")})
 		case f.patchMode == member:

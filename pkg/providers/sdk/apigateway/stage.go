@@ -85,7 +85,7 @@ func laterStageFields(p doc) (fs fields) {
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")
 		fs.scalars("/"+path+"/"+cmp.Or(mapped.Text(setting, "HttpMethod"), "*"), setting,
 			"CacheDataEncrypted:caching/dataEncrypted=rollback:false CacheTtlInSeconds:caching/ttlInSeconds=rollback:300 CachingEnabled:caching/enabled=rollback:false "+
-				"DataTraceEnabled:logging/dataTrace=rollback:false LoggingLevel:logging/loglevel=rollback:OFF MetricsEnabled:metrics/enabled=rollback:false "+
+				"DataTraceEnabled:logging/dataTrace=false LoggingLevel:logging/loglevel=OFF MetricsEnabled:metrics/enabled=false "+
 				"ThrottlingBurstLimit:throttling/burstLimit=rollback:-1 ThrottlingRateLimit:throttling/rateLimit=rollback:-1")
 	}
 	return fs
