@@ -81,7 +81,9 @@ func TestARollingUpdateReachesAGroupThatCloudControlHasMadeAndItsRollback(t *tes
 	w.succeeded(w.deploy(resources(object{"G": scalingGroup("one", policy)})))
 	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["G"].ProvisionedBy = string(provider.RouteCloudControl) })
 	w.cloud.script("create B", script{fails: fails(provider.KindInvalid)})
-	w.failed(w.deploy(resources(object{"G": scalingGroup("two", policy), "B": topic(object{"DisplayName": ref("G")})})), says("waits for health checks"))
+	balanced := scalingGroup("two", policy)
+	balanced["Properties"].(object)["TargetGroupARNs"] = []any{"arn:aws:elasticloadbalancing:eu-west-1:111111111111:targetgroup/web/1"}
+	w.failed(w.deploy(resources(object{"G": balanced, "B": topic(object{"DisplayName": ref("G")})})), says("waits for health checks"))
 	if len(own.asked) != 3 || len(control.asked) != 1 {
 		t.Fatalf("directly %v, through Cloud Control %v", own.asked, control.asked)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // configured is a group as the CDK writes it with init. credentials is what includeRole adds.
@@ -59,11 +60,53 @@ func TestTheReceiverFollowsAGroupThroughItsLife(t *testing.T) {
 	}, *sent)
 }
 
-func TestCallsWithoutCredentialsAreNotServedAndThePlanWarns(t *testing.T) {
+func TestInstancesWhoseCfnInitMustFailAreRefused(t *testing.T) {
 	w := newWorld(t)
-	sent := receiving(w)
-	w.succeeded(w.deploy(configured("one", "")), warns("G", "cfn-init will fail", "without credentials"), warns("G", "health checks"))
-	same(w, "the signals", []*provider.Signals{nil}, *sent)
+	w.failed(w.deploy(configured("one", "")), warns("G", "cfn-init will fail", "without credentials"), lives(0))
+
+	w = newWorld(t, "the metadata of a launch template")
+	launch := typed("EC2::LaunchTemplate", object{"LaunchTemplateData": object{"UserData": "cfn-init --resource Launch --role r"}})
+	w.failed(w.deploy(resources(object{
+		"Launch": with(launch, object{"Metadata": object{"AWS::CloudFormation::Init": object{}}}),
+		"G":      typed("AutoScaling::AutoScalingGroup", object{"MinSize": "1", "MaxSize": "2", "LaunchConfigurationName": ref("Launch")}),
+	})), warns("G", "cfn-init will fail", "that of Launch"), lives(0))
+}
+
+func TestAnUpdateWithAFailingCfnInitIsRefusedOnlyIfItLaunchesInstances(t *testing.T) {
+	rolling := object{"UpdatePolicy": rollingBy(object{})}
+	for name, c := range map[string]struct {
+		properties, policy object
+		want               runlog.Result
+	}{
+		"another setting changes":  {object{"Cooldown": "9"}, rolling, runlog.ResultSucceeded},
+		"nothing replaces them":    {object{"LaunchConfigurationName": "new"}, nil, runlog.ResultSucceeded},
+		"a policy replaces them":   {object{"LaunchConfigurationName": "new"}, rolling, runlog.ResultFailed},
+		"the group gets more room": {object{"MaxSize": "3"}, rolling, runlog.ResultSucceeded},
+		"the group grows":          {object{"MinSize": "2"}, nil, runlog.ResultFailed},
+	} {
+		w := newWorld(t, name)
+		w.succeeded(w.deploy(configured("one", " --role r")))
+		next := configured("one", "")
+		all := next["Resources"].(object)
+		group := all["G"].(object)
+		group["Properties"] = with(group["Properties"].(object), c.properties)
+		all["G"] = with(group, c.policy)
+
+		same(w, "the result", c.want, w.deploy(next).Result)
+	}
+}
+
+func TestARollingUpdateThatWaitsForSignalsNeedsATargetGroup(t *testing.T) {
+	w := newWorld(t)
+	layered(w)
+	policy := rollingBy(object{"WaitOnResourceSignals": true})
+	w.succeeded(w.deploy(resources(object{"G": scalingGroup("one", policy)})))
+	w.succeeded(w.deploy(resources(object{"G": scalingGroup("one", policy, "HealthCheckGracePeriod")})), silent("signals"))
+
+	w.failed(w.deploy(resources(object{"G": scalingGroup("two", policy)})), warns("G", "no target group"))
+	same(w, "the launch configuration", any("one"), w.record("App").Resources["G"].Properties["LaunchConfigurationName"])
+
+	w.succeeded(w.deploy(resources(object{"G": scalingGroup("two", rollingBy(object{"WaitOnResourceSignals": false}))})))
 }
 
 func TestASecretInTheMetadataOfCfnInitIsRefused(t *testing.T) {

@@ -56,11 +56,12 @@ func (c *checker) foresee(d *draft.Stack, initRead map[string]bool) {
 	for _, problem := range c.Session.Planner.Foresee(d.Requested, d.Facts, &places, d.Input) {
 		kind := tasks.FoundBehavior
 		switch {
+		case problem.Code == codeInitUnserved && (initRead[problem.LogicalID] || problem.Severity == diag.Error):
+			kind = tasks.FoundRefusal
+			problem.Severity = diag.Error // A create and an update then give the same finding.
+			problem.Next += " Deploy that with cdk before you migrate."
 		case problem.Severity == diag.Error:
 			kind = tasks.FoundRefusal
-		case problem.Code == codeInitUnserved && initRead[problem.LogicalID]:
-			kind = tasks.FoundRefusal
-			problem.Next += " Deploy that with cdk before you migrate."
 		}
 		c.add(kind, d, diag.Diagnostics{problem})
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcepolicy"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -19,7 +20,7 @@ func (planner Planner) Foresee(s request.Stack, facts resolver.FactSet, places *
 			Planner: planner, at: situation{command: runlog.CommandDeploy, pass: ownRunPass, nested: s.Passed != nil}, stack: s,
 			working: &workingstate.State{Record: workingstate.CopyRecord(nil, s.StackRef)}, plan: &Stack{},
 		},
-		template: in.Template, facts: facts, places: places, in: in,
+		template: in.Template, facts: facts, places: places, in: in, deps: in.Dependencies,
 	}
 	c.result, c.diags = diff.Compute(in)
 	c.add(diff.Check(in))
@@ -28,6 +29,7 @@ func (planner Planner) Foresee(s request.Stack, facts resolver.FactSet, places *
 	c.add(c.resourcePolicies().WithCode(codeResourcePolicy))
 	for i := range c.result.Changes {
 		c.result.Changes[i].Action = diff.ActionUpdate
+		c.result.Changes[i].Changes = []diff.PropertyChange{{Path: resourcepolicy.Launching()[0]}} // Sooner or later, a group gets new instances.
 	}
 	c.add(c.resourcePolicies().WithCode(codeResourcePolicy))
 	return c.diags.InStack(s.Name)

@@ -51,15 +51,15 @@ func (c *comparison) resourcePolicies() (diags diag.Diagnostics) {
 		if res == nil || change.RecordOnly || change.Action == diff.ActionDelete {
 			continue
 		}
-		diags = append(diags, c.checkInit(resolver, res)...)
+		diags = append(diags, c.checkInit(resolver, res, change)...)
 		diags = append(diags, suggestUpgrade(resolver, res, change)...)
 		switch {
 		case creates && resourcetype.IsWaitCondition(res.Type):
 			diags = append(diags, c.waitCondition(res)...)
 		case creates && res.CreationPolicy != nil:
-			diags = append(diags, c.resourcePolicy(resolver(), res, "CreationPolicy", res.CreationPolicy)...)
+			diags = append(diags, c.resourcePolicy(resolver(), res, change, "CreationPolicy", res.CreationPolicy)...)
 		case change.Action == diff.ActionUpdate && res.UpdatePolicy != nil:
-			diags = append(diags, c.resourcePolicy(resolver(), res, "UpdatePolicy", res.UpdatePolicy)...)
+			diags = append(diags, c.resourcePolicy(resolver(), res, change, "UpdatePolicy", res.UpdatePolicy)...)
 		}
 	}
 	return diags
@@ -99,7 +99,7 @@ func (c *comparison) waitCondition(res *template.Resource) diag.Diagnostics {
 	return diag.Diagnostics{d}
 }
 
-func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, name string, policy any) (diags diag.Diagnostics) {
+func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, change diff.Change, name string, policy any) (diags diag.Diagnostics) {
 	report := func(severity diag.Severity, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{Severity: severity, LogicalID: res.LogicalID, Path: name, Summary: summary, Detail: detail, Next: next})
 	}
@@ -133,7 +133,7 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	case err != nil:
 		report(diag.Error, "the "+name+" can't be followed", err.Error(), "Correct it in the app.")
 	case rolling.WaitOnResourceSignals:
-		report(diag.Warning, "the "+name+" waits for health checks, not for signals", "signals are received only while a group is created", "")
+		diags = append(diags, checkRollingSignals(change, desired)...)
 	case signals.Count > 0 && !(use.Served() && use.Signal):
 		why, next := c.whyUnserved(res)
 		report(diag.Warning, "the "+name+" waits for health checks, not for signals", why, next)
