@@ -12,7 +12,6 @@ const (
 		"Runtime": "python3.13", "Handler": "index.h", "Code": {"ZipFile": "def h(e, c): pass"}}}`
 	apiFunctionARN = `{"Fn::GetAtt": ["Handler", "Arn"]}`
 	restAPI        = `"Rest": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "orders"}}`
-	oldDeployment  = "keeps serving its old deployment"
 )
 
 func invocationURI(functionARN string) string {
@@ -138,7 +137,7 @@ func TestAFunctionThatLeftTheStateGivesItsAPIANewDeployment(t *testing.T) {
 	}
 }
 
-func TestAnAPIKeepsItsDeploymentInOtherCases(t *testing.T) {
+func TestAnAPIGetsANewDeploymentOnlyIfItsRoutesChange(t *testing.T) {
 	t.Parallel()
 	rest := refTo("Rest")
 	method := methodCalling(rest, apiFunctionARN)
@@ -147,10 +146,13 @@ func TestAnAPIKeepsItsDeploymentInOtherCases(t *testing.T) {
 	withOther := ordered + "," + strings.Replace(apiFunction, `"Handler": {`, `"Other": {`, 1)
 	renamed := strings.NewReplacer(`"Handler": {`, `"Renamed": {`, `["Handler",`, `["Renamed",`).Replace(ordered)
 
-	for name, c := range map[string]struct{ before, after, flags, says string }{
-		"the template names another function":         {ordered, renamed, "", oldDeployment},
-		"the deployment does not wait for the method": {unordered, unordered, "--recreate Handler", oldDeployment},
-		"the API does not call the function":          {withOther, withOther, "--recreate Other", "1 replaced"},
+	for name, c := range map[string]struct {
+		before, after, flags string
+		keeps                bool
+	}{
+		"the template names another function":         {ordered, renamed, "", false},
+		"the deployment does not wait for the method": {unordered, unordered, "--recreate Handler", false},
+		"the API does not call the function":          {withOther, withOther, "--recreate Other", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -160,10 +162,10 @@ func TestAnAPIKeepsItsDeploymentInOtherCases(t *testing.T) {
 			first := p.servedDeployment()
 
 			p.declare(c.after)
-			p.does("deploy "+c.flags, 0, c.says)
+			p.does("deploy "+c.flags, 0)
 
-			if got := p.servedDeployment(); got != first {
-				t.Errorf("the stage is %s, want %s", got, first)
+			if kept := p.servedDeployment() == first; kept != c.keeps {
+				t.Errorf("the stage has kept its deployment: %t, want %t", kept, c.keeps)
 			}
 		})
 	}
@@ -187,4 +189,79 @@ func TestAFunctionOfAnotherStackGivesItsAPIANewDeployment(t *testing.T) {
 		t.Error("after a deploy of both stacks, the stage still serves its first deployment")
 	}
 	p.does("deploy --all", 0, "no changes")
+}
+
+func TestTheNextDeployServesTheRoutesOfAStoppedOne(t *testing.T) {
+	t.Parallel()
+	rest := refTo("Rest")
+	open := methodCalling(rest, apiFunctionARN)
+	closed := strings.Replace(open, "NONE", "AWS_IAM", 1)
+
+	for name, c := range map[string]struct {
+		flags, rollback, then string
+		keeps                 bool
+	}{
+		"without a rollback":          {" --no-rollback", "", closed, false},
+		"after an automatic rollback": {"", "", open, true},
+		"after a later rollback":      {" --no-rollback", "rollback line", open, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t)
+			p.declare(apiFunction, restAPI, open, stageAfter(rest, `"Get"`))
+			p.does("deploy", 0)
+			first := p.servedDeployment()
+			p.declare(apiFunction, restAPI, closed, failureAfter("Get"), stageAfter(rest, `"Get", "Boom"`))
+			p.does("deploy"+c.flags, 1, "Boom")
+			if c.rollback != "" {
+				p.does(c.rollback, 0)
+			}
+
+			p.declare(apiFunction, restAPI, c.then, stageAfter(rest, `"Get"`))
+			p.does("deploy", 0)
+
+			if kept := p.servedDeployment() == first; kept != c.keeps {
+				t.Errorf("the stage has kept its deployment: %t, want %t", kept, c.keeps)
+			}
+			p.does("deploy", 0, "no changes")
+		})
+	}
+}
+
+func TestRoutesOfANestedStackThatComeTooLateAreServedByASecondDeploy(t *testing.T) {
+	t.Parallel()
+	rest := refTo("Rest")
+	method := methodCalling(refTo("V"), apiFunctionARN)
+	write := func(p project, resources string) {
+		p.Write("Routes.json", `{"Parameters": {"V": {"Type": "String"}}, "Resources": {`+resources+`}}`)
+	}
+	nested := func(version string) string {
+		return `"Routes": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "Routes.json"},
+			"Properties": {"TemplateURL": "https://s3.amazonaws.com/assets/` + version + `", "Parameters": {"V": ` + rest + `}}}`
+	}
+
+	for name, c := range map[string]struct{ routes, dependsOn, stack string }{
+		"the deployment does not wait": {apiFunction + "," + strings.Replace(method, "NONE", "AWS_IAM", 1), "", nested("2")},
+		"a method is removed":          {apiFunction, `"Routes"`, nested("2")},
+		"the stack is removed":         {apiFunction, "", apiFunction},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newProject(t)
+			write(p, apiFunction+","+method)
+			p.declare(restAPI, nested("1"), stageAfter(rest, `"Routes"`))
+			p.does("deploy", 0)
+			first := p.servedDeployment()
+
+			write(p, c.routes)
+			p.declare(restAPI, c.stack, stageAfter(rest, c.dependsOn))
+			p.does("deploy", 2, "the API does not serve the change of Get")
+			p.does("deploy", 0)
+
+			if p.servedDeployment() == first {
+				t.Error("the stage still serves its first deployment")
+			}
+			p.does("deploy", 0, "no changes")
+		})
+	}
 }

@@ -50,6 +50,8 @@ type ResourceExtensions struct {
 	// Accepted has the labels of the drifted values that were accepted. Without it, an accepted value in the baseline could not be told
 	// from a default of AWS.
 	Accepted Field[[]string] `key:"slipwayAccepted"`
+	// Code has the digest of a function's code, for drift detection.
+	Code Field[Code] `key:"slipwayCode"`
 	// ExtraItems has the paths of the lists in which an import has found extra items. It has no values, because somebody may have typed a
 	// secret into one.
 	ExtraItems Field[[]string] `key:"slipwayExtraItems"`
@@ -75,6 +77,8 @@ type SidecarExtensions struct {
 	Series Field[string] `key:"slipwaySeries"`
 	// Stale has the stale resources by logical ID.
 	Stale Field[map[string]Stale] `key:"stale"`
+	// APISnapshots says what the deployments of API Gateway served before the stack last changed their routes, by the ID of the API.
+	APISnapshots Field[map[string]APISnapshot] `key:"apiSnapshots"`
 	// RefusedDeletes lists the deletes that have failed because their resource was in use.
 	RefusedDeletes Field[[]RefusedDelete] `key:"refusedDeletes"`
 	// ConsentedDeletes lists the deletes that a deploy had consent for, and has postponed or failed to do.
@@ -149,6 +153,22 @@ type Stale struct {
 	Names []string `json:"names"`
 	// RunID is the run that has found it stale. It is empty until the state is saved.
 	RunID string `json:"runId,omitempty"`
+}
+
+// APISnapshot says which of a stack's routes the deployments of an API have. They are outdated while the stack has other routes.
+type APISnapshot struct {
+	// Routes is a digest of those routes. It is empty if the stack had none.
+	Routes string `json:"routes,omitempty"`
+	// Deployments has the physical IDs of the deployments. Any is true if they are unknown, so that every deployment counts.
+	Deployments []string `json:"deployments,omitempty"`
+	Any         bool     `json:"any,omitempty"`
+}
+
+// Code is the digest that Lambda has returned for a function's code.
+type Code struct {
+	Digest string `json:"sha256"`
+	// Of is a checksum of the property Code to which the digest belongs. Another tool may have changed that property since.
+	Of string `json:"of"`
 }
 
 // ConsentedDelete names a resource whose delete needs no new consent.

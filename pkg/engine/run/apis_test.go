@@ -1,16 +1,20 @@
 package run_test
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func warnsOfOldDeployment(h runlog.Header) bool {
-	return slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == "api_not_deployed" })
+// snapshotOf returns the physical ID of a stack's deployment Snapshot, or "".
+func snapshotOf(w *world, stack string) string {
+	if r := w.record(stack).Resources["Snapshot"]; r != nil {
+		return r.PhysicalID
+	}
+	return ""
 }
 
 func restMethod(api any, uri string) object {
@@ -35,45 +39,80 @@ func webSocketAPI(uri string, autoDeploy bool) object {
 	})
 }
 
-func TestAnAPIThatKeepsItsDeploymentIsNamed(t *testing.T) {
+func TestAChangedRouteReplacesTheDeploymentOfItsAPI(t *testing.T) {
 	get := func(uri string) object { return object{"Get": restMethod(ref("Api"), uri)} }
 	document := func(title string) object {
 		return object{"Api": typed("ApiGateway::RestApi", object{"Body": object{"info": object{"title": title}}})}
 	}
 	described := with(get("a"), object{"Api": typed("ApiGateway::RestApi", object{"Name": "api", "Description": "new"})})
+	pinned := object{"Snapshot": typed("ApiGateway::Deployment", object{"RestApiId": ref("Api")})}
+	private := with(get("a"), object{"Api": typed("ApiGateway::RestApi", object{"Name": "api", "Policy": object{"Statement": []any{}}})})
+	response := with(get("a"), object{"Denied": typed("ApiGateway::GatewayResponse", object{"RestApiId": ref("Api"), "ResponseType": "ACCESS_DENIED"})})
 	for name, c := range map[string]struct {
 		before, after object
-		warns         bool
+		replaces      bool
 	}{
 		"a method changes":            {restAPI("Snapshot", get("a")), restAPI("Snapshot", get("b")), true},
 		"a method is added":           {restAPI("Snapshot", nil), restAPI("Snapshot", get("a")), true},
 		"a method is removed":         {restAPI("Snapshot", get("a")), restAPI("Snapshot", nil), true},
 		"an OpenAPI document changes": {restAPI("Snapshot", document("a")), restAPI("Snapshot", document("b")), true},
 		"an integration changes":      {webSocketAPI("a", false), webSocketAPI("b", false), true},
-		"there is a new deployment":   {restAPI("Snapshot", get("a")), restAPI("Snapshot2", get("b")), false},
+		"the policy changes":          {restAPI("Snapshot", get("a")), restAPI("Snapshot", private), true},
+		"a gateway response is added": {restAPI("Snapshot", get("a")), restAPI("Snapshot", response), true},
+		"there is a new deployment":   {restAPI("Snapshot", get("a")), restAPI("Snapshot2", with(get("b"), pinned)), false},
 		"no method changes":           {restAPI("Snapshot", get("a")), restAPI("Snapshot", described), false},
 		"the method is another API's": {restAPI("Snapshot", nil), restAPI("Snapshot", object{"Get": restMethod("other", "a")}), false},
 		"the API deploys itself":      {webSocketAPI("a", true), webSocketAPI("b", true), false},
 	} {
 		w := newWorld(t, name)
-		same(w, "the warning of the first deploy", false, warnsOfOldDeployment(w.deployAll(appStack{name: "App", template: c.before})))
-		h := w.deployAll(appStack{name: "App", template: c.after})
-		w.succeeded(h)
-		same(w, "the warning", c.warns, warnsOfOldDeployment(h))
+		w.succeeded(w.deployAll(appStack{name: "App", template: c.before}))
+		first := snapshotOf(w, "App")
+
+		w.succeeded(w.deployAll(appStack{name: "App", template: c.after}))
+		second := snapshotOf(w, "App")
+		same(w, "the deployment is replaced", c.replaces, second != first)
+
+		w.succeeded(w.deployAll(appStack{name: "App", template: c.after}))
+		same(w, "the deployment after another deploy", second, snapshotOf(w, "App"))
 	}
 }
 
-func TestTheDeploymentOfAnAPIInAnotherStackIsNamed(t *testing.T) {
-	w := newWorld(t)
-	stacks := func(uri string) app {
-		return deploying(
-			appStack{name: "Api", template: publishing(restAPI("Snapshot", nil), ref("Api"))},
-			appStack{name: "App", template: one("Get", restMethod(importOf("out"), uri))},
-		)
+func TestANewDeploymentIsNotCreatedBeforeItsRoutes(t *testing.T) {
+	for name, after := range map[string]object{"update Get": {"Get": restMethod(ref("Api"), "b")}, "delete Get": nil} {
+		w := newWorld(t, name)
+		w.succeeded(w.deployAll(appStack{name: "App", template: restAPI("Snapshot", object{"Get": restMethod(ref("Api"), "a")})}))
+		first := snapshotOf(w, "App")
+		w.cloud.script(name, script{fails: fails(provider.KindInvalid)})
+
+		stopping := deploying(appStack{name: "App", template: restAPI("Snapshot", after)})
+		stopping.options = request.Options{NoRollback: true}
+		w.failed(w.finish(w.submitApp(stopping)))
+
+		same(w, "the deployment", first, snapshotOf(w, "App"))
 	}
-	w.succeeded(w.finish(w.submitApp(stacks("a"))))
-	w.succeeded(w.finish(w.submitApp(stacks("b"))), advises("`slipway deploy "+account+"/"+region+"/Api --exclusively --recreate Snapshot`"))
-	recreating := stacks("c")
-	recreating.options = request.Options{Recreate: []string{"Snapshot"}}
-	same(w, "the warning with --recreate", false, warnsOfOldDeployment(w.finish(w.submitApp(recreating))))
+}
+
+func TestTheRoutesOfALaterStackAreServedByASecondDeploy(t *testing.T) {
+	for name, deployment := range map[string]string{"the deployment stays": "Snapshot", "a new deployment comes too early": "Earlier"} {
+		w := newWorld(t, name)
+		deploy := func(deployment, uri string) runlog.Header {
+			return w.deployAll(
+				appStack{name: "Api", template: publishing(restAPI(deployment, nil), ref("Api"))},
+				appStack{name: "App", template: one("Get", restMethod(importOf("out"), uri))},
+			)
+		}
+		w.succeeded(deploy(deployment, "a"))
+
+		h := deploy("Snapshot", "b")
+		same(w, "the result", runlog.ResultPartial, h.Result)
+		same(w, "the failure is not_in_force", true, h.Failure.HasCode(codes.NotInForce))
+		outdated := snapshotOf(w, "Api")
+
+		w.succeeded(deploy("Snapshot", "b"))
+		current := snapshotOf(w, "Api")
+		same(w, "the deployment is replaced", true, current != outdated)
+
+		w.succeeded(deploy("Snapshot", "b"))
+		same(w, "the deployment after a third deploy", current, snapshotOf(w, "Api"))
+	}
 }

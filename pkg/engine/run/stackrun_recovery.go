@@ -100,6 +100,7 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	}
 	file.Identity.Begin(l)
 	file.BeginAssets(l)
+	file.BeginAPIs(l)
 	if err := w.Files.Confirm(ctx); err != nil {
 		return Settled{}, err
 	}

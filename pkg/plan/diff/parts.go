@@ -37,7 +37,8 @@ func (d *differ) predictRef(c Change, desired map[string]any) {
 func (d *differ) orderRemovals() {
 	added := map[string][]string{}
 	for _, c := range d.result.Changes {
-		if c.Action == ActionCreate {
+		api, _ := resourcetype.APIOf(c.Type)
+		if c.Action == ActionCreate || (c.Action == ActionReplace && c.Type == api.Deployment) {
 			added[c.Type] = append(added[c.Type], c.LogicalID)
 		}
 	}
@@ -66,7 +67,7 @@ func (d *differ) orderRemovals() {
 	}
 }
 
-// publishers returns the new resources that wait for the delete of a removed route of a REST API. A deployment would keep serving the
+// publishers returns the new resources that wait for the delete of a removed route of an API. A deployment would keep serving the
 // route, and a path can have only one variable at each position.
 func (d *differ) publishers(id string, added map[string][]string) (ids []string) {
 	was := d.in.recorded(id)
@@ -74,8 +75,9 @@ func (d *differ) publishers(id string, added map[string][]string) (ids []string)
 	if snapshot == "" || d.hasStayingPart(id) {
 		return nil
 	}
+	api, _ := resourcetype.APIOf(snapshot)
 	for _, other := range added[snapshot] {
-		if old, desired := d.judged(other, was); identical(desired["RestApiId"], old["RestApiId"]) {
+		if old, desired := d.judged(other, was); identical(desired[api.IDProperty], old[api.IDProperty]) {
 			ids = append(ids, other)
 		}
 	}

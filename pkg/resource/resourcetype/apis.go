@@ -9,18 +9,24 @@ type API struct {
 	Type, IDProperty string
 	// Deployment and Stage are the types of the API's deployments and stages.
 	Deployment, Stage string
-	// Routing has the types that say which requests the API accepts, and where it sends them.
+	// Routing has the types that say which requests the API accepts, where it sends them, and how it responds.
 	Routing []string
 }
 
 var apis = []API{
 	{
 		Type: "AWS::ApiGateway::RestApi", IDProperty: "RestApiId", Deployment: "AWS::ApiGateway::Deployment", Stage: "AWS::ApiGateway::Stage",
-		Routing: []string{"AWS::ApiGateway::Authorizer", "AWS::ApiGateway::Method"},
+		Routing: []string{
+			"AWS::ApiGateway::Authorizer", "AWS::ApiGateway::GatewayResponse", "AWS::ApiGateway::Method", "AWS::ApiGateway::Model",
+			"AWS::ApiGateway::RequestValidator", "AWS::ApiGateway::Resource",
+		},
 	},
 	{
 		Type: "AWS::ApiGatewayV2::Api", IDProperty: "ApiId", Deployment: "AWS::ApiGatewayV2::Deployment", Stage: "AWS::ApiGatewayV2::Stage",
-		Routing: []string{"AWS::ApiGatewayV2::Authorizer", "AWS::ApiGatewayV2::Integration", "AWS::ApiGatewayV2::Route"},
+		Routing: []string{
+			"AWS::ApiGatewayV2::Authorizer", "AWS::ApiGatewayV2::Integration", "AWS::ApiGatewayV2::IntegrationResponse", "AWS::ApiGatewayV2::Model",
+			"AWS::ApiGatewayV2::Route", "AWS::ApiGatewayV2::RouteResponse",
+		},
 	},
 }
 
@@ -34,9 +40,9 @@ func APIOf(typeName string) (API, bool) {
 	return API{}, false
 }
 
-// DefinesRoutes reports whether a top-level property of the API itself is an OpenAPI document, which has its methods and integrations.
-func (API) DefinesRoutes(property string) bool {
-	return property == "Body" || property == "BodyS3Location"
+// Serves reports whether a top-level property of the API itself, such as its policy or its OpenAPI document, is part of a snapshot.
+func (API) Serves(property string) bool {
+	return !slices.Contains([]string{"Description", "FailOnWarnings", "Name", "Tags", "Version"}, property)
 }
 
 // DeploysItself reports whether a stage gets a new deployment from AWS after each change of its API.

@@ -29,6 +29,7 @@ var apigatewayTypes = []Facts{
 		},
 		HashedLogicalID: true,
 	},
+	{Type: "AWS::ApiGateway::GatewayResponse", PublishedBy: "AWS::ApiGateway::Deployment"},
 	{
 		Type:        "AWS::ApiGateway::Method",
 		PublishedBy: "AWS::ApiGateway::Deployment",
@@ -135,8 +136,9 @@ var apigatewayTypes = []Facts{
 		},
 	},
 	{
-		Type:     "AWS::ApiGatewayV2::Route",
-		UniqueBy: []string{"RouteKey", "ApiId"},
+		Type:        "AWS::ApiGatewayV2::Route",
+		PublishedBy: "AWS::ApiGatewayV2::Deployment",
+		UniqueBy:    []string{"RouteKey", "ApiId"},
 		Removals: []Removal{
 			{Source: reported(roadmap + "2184"), Kept: "AuthorizationType"},
 			{Source: comparedAt("94b1afa0", "src/provisioning/providers/apigatewayv2/route.ts"), Kept: "ApiKeyRequired"},

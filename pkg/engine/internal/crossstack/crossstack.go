@@ -47,8 +47,10 @@ type Forecast struct {
 	// Revisions maps the ARN of a task definition or a job definition to that of a revision with the same name and roles that takes its place.
 	// The value is empty if the deployment has yet to register that revision.
 	Revisions map[string]string `json:"revisions,omitempty"`
-	// Redeployed are the sorted paths of the API Gateway deployments that are replaced, because their API calls a recreated function.
+	// Redeployed are the sorted paths of the API Gateway deployments that are replaced, because routes of their API have changed.
 	Redeployed []string `json:"redeployed,omitempty"`
+	// APIs has the APIs whose routes each stack of the family changes, by the stack's name.
+	APIs map[string][]APIChange `json:"apis,omitempty"`
 	// NoRollback is true if a nested stack changes an unfinished resource, so that the family runs as with --no-rollback.
 	NoRollback bool `json:"noRollback,omitempty"`
 }

@@ -2,27 +2,23 @@ package planner
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// If a function is recreated without a change of the template, the CDK declares no new deployment, and the API's stages would go on
-// calling the deleted function. This file replaces those deployments in the same deploy. CloudFormation has no such case.
+// If the template declares no new deployment for a changed route, the API's stages would go on serving the old one. This file replaces
+// those deployments, after the routes. CloudFormation does not.
 
-// functionInARN matches the name of a function in its ARN, also within the URI of an integration.
-var functionInARN = lazy.Regexp(`:function:([\w-]+)`)
-
-// redeployAPIs is the revision for the deployments whose snapshots call a recreated function.
+// redeployAPIs is the revision for the deployments whose snapshots are outdated, or will be.
 func (d *deployment) redeployAPIs(context.Context) (revised bool, _ error) {
 	if d.at.command != runlog.CommandDeploy || d.diags.HasErrors() {
 		return false, nil
@@ -43,26 +39,20 @@ func (d *deployment) redeployAPIs(context.Context) (revised bool, _ error) {
 	return revised, nil
 }
 
-// outdatedDeployments returns the deployments that have to be replaced, because their API gets a recreated function. It leaves out one
-// that does not wait for the changed methods, whose new snapshot might have the old function again. warnOfOldDeployments names that one.
+// outdatedDeployments returns the deployments that have to be replaced: those that lack the routes of an earlier run, and those that can
+// follow a route which this deploy changes. If the template has a new deployment of the API, the others stay as they are.
 func outdatedDeployments(stacks []request.Stack, roots []*Stack) (outdated []node) {
-	plans := withNested(roots)
-	apis := apiPlans(plans)
 	var g *references
+	for _, a := range apiPlans(withNested(roots)) {
+		if len(a.created) > 0 || a.deploysItself() {
+			continue
+		}
+		if g == nil && len(a.routes) > 0 {
+			g = newReferences(stacks, roots) // The plans are not final yet.
+		}
 
-	for _, p := range plans {
-		for id := range p.desired {
-			key, api, ok := p.apiOf(id, p.declared[id].Type)
-			if !ok || p.declared[id].Type != api.Deployment || !apis[key].keepsOldDeployment() {
-				continue
-			}
-			if g == nil {
-				g = newReferences(stacks, roots) // The plans are not final yet.
-			}
-
-			n := p.node(resourceNode, id)
-			callers := slices.DeleteFunc(slices.Clone(apis[key].routes), func(route node) bool { return !g.getsRecreatedFunction(route) })
-			if len(callers) > 0 && g.waitsForAll(n, callers, stacks) {
+		for _, n := range a.deployments {
+			if a.lacksEarlierRoutes(n) || len(g.missedBy(n, a.routes, stacks)) < len(a.routes) {
 				outdated = append(outdated, n)
 			}
 		}
@@ -70,84 +60,96 @@ func outdatedDeployments(stacks []request.Stack, roots []*Stack) (outdated []nod
 	return outdated
 }
 
-// getsRecreatedFunction reports whether an existing method, integration, authorizer or OpenAPI document refers to a recreated function.
-func (g *references) getsRecreatedFunction(route node) bool {
-	deployed := workingstate.Entry(route.plan.current, route.name)
-	functions := g.functionsOf(route)
-	if deployed == nil || len(functions) == 0 {
-		return false
+// missedBy returns those of the changed routes that a new snapshot of a deployment may lack, because it does not come after them.
+func (g *references) missedBy(deployment node, routes []route, stacks []request.Stack) []route {
+	if len(routes) == 0 {
+		return nil
 	}
 
-	requested := func(function node) bool {
-		_, found := function.plan.input.Recreate[function.name]
-		return found
-	}
-	if slices.ContainsFunc(functions, requested) {
-		return true
-	}
-
-	// The function was removed from the state after its deletion, or an earlier run has replaced it and then stopped.
-	for _, text := range jsonvalue.Texts(deployed.Properties) {
-		for _, match := range functionInARN().FindAllStringSubmatch(text, -1) {
-			if !physical.Mentions(route.plan.desired[route.name], match[1:]) && !g.tracksFunction(match[1]) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// functionsOf returns the functions whose values reach a resource, directly or through their aliases and versions.
-func (g *references) functionsOf(reader node) (functions []node) {
-	g.walk([]node{reader}, func(_ node, e edge) bool {
-		if e.kind == orderEdge || e.to.kind != resourceNode {
-			return e.kind != orderEdge
-		}
-
-		declared := e.to.plan.declared[e.to.name]
-		if declared == nil {
+	needed := g.neededBy(deployment)
+	earlier := familiesBefore(deployment.plan, stacks)
+	return slices.DeleteFunc(slices.Clone(routes), func(r route) bool {
+		switch {
+		case earlier[familyID(r.plan.ref())]:
+			return true
+		case r.plan == deployment.plan: // See planSnapshots, and the early deletes of package diff.
+			return !r.lingers() && (needed[r.node] || !g.neededBy(r.node)[deployment])
+		case r.change.Action == diff.ActionDelete || r.lingers(): // The cleanup of a family comes after all its creates.
 			return false
 		}
-		if resourcetype.Of(declared.Type).IsFunction {
-			functions = append(functions, e.to)
-		}
-		return slices.Contains(resourcetype.WholeProperties(declared.Type), "FunctionName")
+		return needed[r.node]
 	})
-	return functions
 }
 
-// tracksFunction reports whether the state of a planned stack has a function with the name.
-func (g *references) tracksFunction(name string) bool {
-	for _, p := range g.plans {
-		if p.current == nil {
-			continue
-		}
-		for _, r := range p.current.Resources {
-			if resourcetype.Of(r.ResourceType).IsFunction && physical.Mentions(r.PhysicalID, []string{name}) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// waitsForAll reports whether a resource is deployed after each of some others, for its own dependencies or for those of its stack.
-func (g *references) waitsForAll(n node, others []node, stacks []request.Stack) bool {
+// neededBy returns everything that a node waits for.
+func (g *references) neededBy(n node) map[node]bool {
 	needed := map[node]bool{}
 	g.walk([]node{n}, func(_ node, e edge) bool {
 		needed[e.to] = true
 		return true
 	})
-
-	rootOf := func(n node) request.Stack {
-		return stacks[slices.IndexFunc(stacks, func(s request.Stack) bool { return familyID(s.StackRef) == familyID(n.plan.ref()) })]
-	}
-	return !slices.ContainsFunc(others, func(other node) bool {
-		return !needed[other] && !slices.Contains(rootOf(n).DependsOn, rootOf(other).ID())
-	})
+	return needed
 }
 
-// redeploys reports whether the plan of the deployment has decided to replace a resource of the compared stack for a recreated function.
+// familiesBefore returns the familyID of each stack that the family of p depends on, directly or not.
+func familiesBefore(p *Stack, stacks []request.Stack) map[string]bool {
+	earlier := map[string]bool{}
+	for queue := []string{familyID(p.ref())}; len(queue) > 0; queue = queue[1:] {
+		i := slices.IndexFunc(stacks, func(s request.Stack) bool { return familyID(s.StackRef) == queue[0] })
+		for _, s := range stacks {
+			if family := familyID(s.StackRef); !earlier[family] && slices.Contains(stacks[i].DependsOn, s.ID()) {
+				earlier[family] = true
+				queue = append(queue, family)
+			}
+		}
+	}
+	return earlier
+}
+
+// planSnapshots reads what the stack's APIs serve, and lets each new deployment of a deployed stack wait for its changed routes.
+func (c *comparison) planSnapshots(context.Context) (err error) {
+	c.plan.file.APIs = c.req.Forecast.APIs[c.stack.Name]
+	if c.plan.snapshots, err = c.working.APISnapshots(); err != nil {
+		return err
+	}
+	if c.plan.routeDigests, err = workingstate.RouteDigests(c.working.Persisted, c.working.Masked); err != nil || c.working.Persisted == nil {
+		return err
+	}
+
+	for _, change := range c.result.Changes {
+		if api, known := resourcetype.APIOf(change.Type); known && takesSnapshot(api, change) {
+			c.orderAfterRoutes(api, change.LogicalID)
+		}
+	}
+	return nil
+}
+
+// orderAfterRoutes makes the operation of a deployment wait for the writes of its API's routes, except for those that wait for it.
+func (c *comparison) orderAfterRoutes(api resourcetype.API, id string) {
+	ops := c.plan.file.Plan.Operations
+	i := slices.IndexFunc(ops, func(op plan.Operation) bool { return op.ID == id })
+	if i < 0 {
+		return
+	}
+
+	later := c.plan.file.Plan.WithDependents([]string{id})
+	for _, op := range ops {
+		writesRoute := op.ID == op.LogicalID && op.Phase == plan.PhaseForward && slices.Contains(api.Routing, op.Type)
+		sameAPI := reflect.DeepEqual(c.result.Desired[op.LogicalID][api.IDProperty], c.result.Desired[id][api.IDProperty])
+		if writesRoute && sameAPI && !later[op.ID] && !slices.Contains(ops[i].DependsOn, op.ID) {
+			ops[i].DependsOn = append(slices.Clip(ops[i].DependsOn), op.ID)
+		}
+	}
+}
+
+// BeginAPIs records in the working state what the APIs serve whose routes the run changes.
+func (f File) BeginAPIs(ws *workingstate.State) {
+	for _, change := range f.APIs {
+		ws.NoteAPISnapshot(change.API, change.Snapshot)
+	}
+}
+
+// redeploys reports whether the plan of the deployment has decided to replace an outdated deployment of the compared stack.
 func (c *comparison) redeploys(logicalID string) bool {
 	return slices.Contains(c.req.Forecast.Redeployed, crossstack.Path(c.stack.Name, logicalID))
 }

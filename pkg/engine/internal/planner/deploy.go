@@ -67,7 +67,7 @@ func (c *comparison) run(ctx context.Context) error {
 		{judge(ofPreview)},
 		{c.judgeEachChange, judge(ofChanges), c.findNeeds, c.exemptReplacements, judge(ofNeeds)},
 		{c.planReverts, c.buildOperations, judgeRemovals},
-		{c.orderContested, c.noteReaders, judge(ofImports), c.readOutside, c.pinSSMValues},
+		{c.orderContested, c.planSnapshots, c.noteReaders, judge(ofImports), c.readOutside, c.pinSSMValues},
 		{c.planOutputs, judge(ofOutputs)},
 		{c.findAbsentLogGroups, judge(ofHandlers)},
 	} {

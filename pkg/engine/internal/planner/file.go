@@ -75,6 +75,8 @@ type File struct {
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.
 	Signals map[string]signals.Use `json:"signals,omitempty"`
+	// APIs is this stack's part of crossstack.Forecast.APIs.
+	APIs []crossstack.APIChange `json:"apis,omitempty"`
 	// Claims are what the run has to claim before it stores this plan.
 	Claims []claims.Claim `json:"-"`
 	// IfItWrites is set if the run goes without an approval only because it changes nothing. It has the plan to approve if closing the run

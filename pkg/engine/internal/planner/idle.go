@@ -1,8 +1,9 @@
 package planner
 
-// Idle reports whether the plan is for an existing stack and has no operations, and no orphans or repairs to handle.
+// Idle reports whether the plan is for an existing stack and has no operations, and no orphans, repairs or APIs to handle.
 func (f File) Idle() bool {
-	return f.TemplateKey != "" && !f.Initial && len(f.Plan.Operations) == 0 && len(f.Orphans) == 0 && len(f.Repairs) == 0 && f.Concealment == nil
+	return f.TemplateKey != "" && !f.Initial && len(f.Plan.Operations) == 0 && len(f.Orphans) == 0 && len(f.Repairs) == 0 && f.Concealment == nil &&
+		len(f.APIs) == 0
 }
 
 // Idle reports whether the stack's plan file is idle.

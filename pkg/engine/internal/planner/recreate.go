@@ -20,7 +20,7 @@ func ResourceAddress(stack, id string) string {
 }
 
 // toRecreate returns diff.Input.Recreate: the resources that the user asks to replace, each with its new route or "", and the
-// deployments of the APIs that call a recreated function.
+// outdated deployments of APIs.
 func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 	routes, diags := c.recreated(c.req.Options.RecreateVia, c.template, c.working.Persisted)
 	if c.req.Cleanup {

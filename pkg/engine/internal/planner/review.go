@@ -100,6 +100,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 	}
 	d.diags = append(d.diags, d.noticeLeft(ctx, req, plans)...)
 	d.markSuccessors(ctx)
+	d.forecastAPIs()
 	d.runNestedForPaths()
 	return nil
 }

@@ -127,6 +127,9 @@ type Stack struct {
 	// newNames are the custom names that the plan needs. notImported says why an existing resource is not imported, by logical ID.
 	newNames    []newName
 	notImported map[string]string
+	// snapshots and routeDigests say what the stack's APIs served at its last change of them, and which routes it has now.
+	snapshots    map[string]state.APISnapshot
+	routeDigests map[string]string
 	// newTypes are the types that the plan brings into the stack through Cloud Control.
 	newTypes []newType
 	// unused are the resources that await deletion.

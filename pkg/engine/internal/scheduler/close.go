@@ -62,6 +62,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	}
 	file.Identity.Begin(ws)
 	file.BeginAssets(ws)
+	file.BeginAPIs(ws)
 	if _, ws.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
 		return "", err
 	}
@@ -133,6 +134,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	}
 	warnOfOperations(h, ops)
 	reportNotInForce(h, file, ops)
+	err = cmp.Or(err, reportUnservedRoutes(h, file, ws, result))
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)
 	nameUnstable(h, file, ops, ws.Record, unstable)

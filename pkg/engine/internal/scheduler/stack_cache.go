@@ -60,6 +60,7 @@ func (s *StackTurn) begin(ctx context.Context) error {
 	}
 	s.File.Identity.Begin(s.working)
 	s.File.BeginAssets(s.working)
+	s.File.BeginAPIs(s.working)
 	s.working.Results.Begin(s.Last.Folded)
 	s.Recent = slices.Collect(maps.Values(s.Ops))
 	s.update(s.Recent)
