@@ -15,6 +15,11 @@ import (
 func (s Subject) Accepted(live map[string]any, properties []string) *state.Resource {
 	live = s.WithoutIgnoredChanges(live)
 	accepted := *s.Resource
+	if slices.ContainsFunc(properties, s.comparesCode) {
+		RecordCode(&accepted, s.LiveCode)
+		properties = slices.DeleteFunc(slices.Clone(properties), s.comparesCode)
+	}
+
 	baseline := maps.Clone(s.ObservedProperties)
 	if baseline == nil {
 		baseline = maps.Clone(live)

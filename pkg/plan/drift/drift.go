@@ -58,6 +58,8 @@ type Subject struct {
 	// IgnoredTags has patterns for the keys of the tags that another tool writes. Unless the template declares such a tag, it is neither
 	// compared, accepted nor reverted. The patterns don't affect what an update is found to overwrite.
 	IgnoredTags []string
+	// LiveCode is the digest of a function's code in AWS, or "".
+	LiveCode string
 
 	// extended is the schema of a resource that has additions. additions has their paths.
 	extended  *schema.Type
@@ -114,6 +116,15 @@ func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 	_, unrecorded := s.Baseline()
 	names := slices.Concat(collections.UnionKeys(live, s.ObservedProperties), unrecorded, collections.UnionKeys(s.Declared(), s.Unread))
 	for _, name := range collections.SortUnique(names) {
+		if s.comparesCode(name) {
+			differing, whyNot := s.compareCode()
+			found = append(found, differing...)
+			if whyNot != "" {
+				gaps = append(gaps, Gap{Property: name, Reason: whyNot})
+			}
+			continue
+		}
+
 		differing, gap := s.compare(name, live)
 		if len(differing) > 0 {
 			if by := s.setBy(name); by != "" {

@@ -202,6 +202,8 @@ type Progress struct {
 	// NotInForce is set if a part of a finished create or update has had no effect.
 	NotInForce *NotInForce
 
+	// WrittenCode is the digest of the code that the operation has given a function, or "" if it has written none.
+	WrittenCode string
 	// Mark is that of Snapshot.
 	Mark string
 	// PolicyWritten is when a nested stack last wrote an IAM policy.
@@ -240,6 +242,8 @@ type Snapshot struct {
 	Unread []string
 	// Unstable is true if the last change of the resource is still in progress, or has failed. Only a Read with WaitFull reports it.
 	Unstable bool
+	// Code is the digest of a function's code, or "".
+	Code string
 	// Mark is the tag that names the operation which has created the resource. It is read only for a preview.
 	Mark string
 }

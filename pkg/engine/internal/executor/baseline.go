@@ -44,6 +44,8 @@ func recordBaseline(after, before *state.Resource, input runstore.OperationInput
 	mark := unfinished.Of(before)
 	finishesCreate := mark != nil && mark.Create && before.ObservedProperties == nil
 
+	drift.RecordCode(after, p.WrittenCode)
+
 	switch {
 	case op.Unfinished: // AWS is still changing the resource, so the read is not a baseline.
 		after.ObservedProperties = nil

@@ -135,7 +135,8 @@ func (s Stack) Observe(ctx context.Context, id string, subject drift.Subject, up
 	if update != nil {
 		also = subject.AlsoReadFor(*update)
 	}
-	live, unread, err := s.read(ctx, id, subject.Resource, also)
+	found, unread, err := s.read(ctx, id, subject.Resource, also)
+	live := found.Properties
 	switch {
 	case provider.IsNotFound(err):
 		o.Status = tasks.Deleted
@@ -155,6 +156,7 @@ func (s Stack) Observe(ctx context.Context, id string, subject drift.Subject, up
 	redacted.ObservedProperties = s.Redactor(ctx, subject.Resource).Properties(redacted.ObservedProperties)
 	o.Subject.Resource = &redacted
 	o.Subject.Unread = unread
+	o.Subject.LiveCode = found.Code
 	o.Subject.IgnoredTags = s.IgnoredTags
 	o.Live = live
 	o.skippedTags = o.Subject.SkippedTags(live)

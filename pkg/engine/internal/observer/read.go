@@ -55,7 +55,7 @@ func (s Stack) Read(ctx context.Context, id string, r *state.Resource, also ...s
 //
 // Drift detection reads more than a deploy does, and the stack's role may not allow that. A property whose extra call fails is then not
 // compared, and the rest of the resource still is.
-func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []string) (map[string]any, map[string]string, error) {
+func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []string) (provider.Snapshot, map[string]string, error) {
 	read := func(also ...string) (provider.Snapshot, error) {
 		again := provider.Retryable
 		if len(also) > 0 {
@@ -75,7 +75,7 @@ func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []st
 		found, err = read()
 	}
 	if err != nil {
-		return nil, nil, err
+		return provider.Snapshot{}, nil, err
 	}
 	unread := map[string]string{}
 	for _, name := range found.Unread {
@@ -85,12 +85,12 @@ func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []st
 		}
 	}
 	if !oneByOne {
-		return found.Properties, unread, nil
+		return found, unread, nil
 	}
 	for _, name := range also {
 		more, err := read(name)
 		if provider.IsThrottled(err) {
-			return nil, nil, err
+			return provider.Snapshot{}, nil, err
 		}
 		if err != nil {
 			unread[name] = "could not be read: " + err.Error()
@@ -101,5 +101,5 @@ func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []st
 			found.Properties[name] = value
 		}
 	}
-	return found.Properties, unread, nil
+	return found, unread, nil
 }

@@ -115,6 +115,7 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 		}
 		updated := *subject.Resource
 		updated.PhysicalID = cmp.Or(progress.PhysicalID, updated.PhysicalID)
+		drift.RecordCode(&updated, progress.WrittenCode)
 		if len(progress.Attributes) > 0 {
 			updated.Attributes = collections.Merge(subject.Attributes)
 			maps.Copy(updated.Attributes, progress.Attributes)
