@@ -165,6 +165,8 @@ type Live struct {
 	Properties map[string]any
 	// Attributes are what Fn::GetAtt reads.
 	Attributes map[string]any
+	// Code is the digest of a function's code.
+	Code string
 	// unread lists the properties that the read skipped to save an API call (see Call.Asks).
 	unread []string
 	mark   string

@@ -104,6 +104,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 		return provider.Snapshot{}, m.errors.wrap(err)
 	}
 	found := provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread, Mark: live.mark}
+	found.Code = live.Code
 	if req.Wait == provider.WaitFull && req.Properties == nil {
 		level, err := m.level(ctx, m.call(req, &position{ID: req.PhysicalID}))
 		found.Unstable = err != nil || level < Settled
@@ -215,7 +216,7 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 		effective = collections.Merge(req.Properties, pos.Kept)
 	}
 	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread, Mark: live.mark,
-		Unstable: pos.Unstable, Warning: pos.Notes[warningNote], NotInForce: pos.NotInForce, Stopped: pos.Stopped, Effective: effective}
+		Unstable: pos.Unstable, Warning: pos.Notes[warningNote], WrittenCode: pos.Notes[codeNote], NotInForce: pos.NotInForce, Stopped: pos.Stopped, Effective: effective}
 }
 
 // step makes the API calls of the operation's current phase, and moves pos to the next phase when this one is finished. If wait is

@@ -70,6 +70,12 @@ const warningNote = "warning"
 // Warn sets the warning that a create or update ends with. It must not be secret.
 func (c *Call[C]) Warn(text string) { c.Note(warningNote, text) }
 
+const codeNote = "writtenCode"
+
+// WroteCode reports the digest of the code that a create or update has given a function. It must come from the response to that write,
+// because a read may still return the previous one.
+func (c *Call[C]) WroteCode(digest string) { c.Note(codeNote, digest) }
+
 // NotInForce reports a write that the create or update has left out. The operation goes on, and the deploy ends as PARTIAL.
 func (c *Call[C]) NotInForce(missed provider.NotInForce) {
 	c.pos.NotInForce = c.pos.NotInForce.And(&missed)

@@ -114,9 +114,11 @@ func createFunction(ctx context.Context, c *call) (string, error) {
 	if err := sdk.Into(c.Properties, &in, nil, names...); err != nil {
 		return "", err
 	}
-	if _, err := c.Client.CreateFunction(ctx, &in); err != nil {
+	out, err := c.Client.CreateFunction(ctx, &in)
+	if err != nil {
 		return "", classifyConflict(ctx, c, err, findFunction)
 	}
+	c.WroteCode(aws.ToString(out.CodeSha256))
 	return c.Text("FunctionName"), nil
 }
 
@@ -223,8 +225,12 @@ func putCode(ctx context.Context, c *call) error {
 			return err
 		}
 	}
-	_, err = c.Client.UpdateFunctionCode(ctx, &in)
-	return err
+	out, err := c.Client.UpdateFunctionCode(ctx, &in)
+	if err != nil {
+		return err
+	}
+	c.WroteCode(aws.ToString(out.CodeSha256))
+	return nil
 }
 
 // putRuntimeManagement sets how the runtime of a function, or of a version of it, is updated.

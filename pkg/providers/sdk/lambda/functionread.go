@@ -60,7 +60,7 @@ func readFunction(ctx context.Context, c *call) (sdk.Live, error) {
 	if err := readPostCreateProperties(ctx, c, properties); err != nil {
 		return sdk.Live{}, err
 	}
-	return sdk.Live{Properties: properties, Attributes: attributes}, nil
+	return sdk.Live{Properties: properties, Attributes: attributes, Code: aws.ToString(f.CodeSha256)}, nil
 }
 
 // skipWithheld reports a property as unread if the response has withheld it.
