@@ -42,8 +42,10 @@ type Export struct {
 	ProducerRegion string `json:"producerRegion"`
 	// Preview is set if the producing stack is part of a preview, a group of stacks that expires. It is the preview's name (see
 	// Record.Preview). Only the result of a lookup has it.
-	Preview string                     `json:"-"`
-	Extra   map[string]json.RawMessage `json:"-"`
+	Preview string `json:"-"`
+	// OutdatedBy is the result of Record.OutdatedBy. Only the result of a lookup has it.
+	OutdatedBy string                     `json:"-"`
+	Extra      map[string]json.RawMessage `json:"-"`
 }
 
 type plainExport Export
@@ -208,6 +210,7 @@ func (s *Store) LookupExportIn(ctx context.Context, scope Scope, indexRegion, na
 		// Add the export to the index, so that the next lookup need not search. A failure is ignored, because the index is only a cache.
 		indexed := e
 		e.Preview = r.rec.Preview()
+		e.OutdatedBy = r.rec.OutdatedBy(name)
 		indexed.Value = r.rec.ResolvedExports()[name]
 		_ = s.changeExports(ctx, indexRegion, Ref{}, func(x *ExportsIndex) { x.Exports[name] = indexed })
 		return e, nil
@@ -238,6 +241,7 @@ func (s *Store) indexedExport(ctx context.Context, scope Scope, indexRegion, nam
 		return e, false
 	}
 	e.Preview = rec.Preview()
+	e.OutdatedBy = rec.OutdatedBy(name)
 	e.Value, ok = rec.Exports()[name]
 	return e, ok
 }

@@ -16,6 +16,8 @@ type RecordExtensions struct {
 	Handover Field[Handover]   `key:"slipwayHandover"`
 	Preview  Field[string]     `key:"slipwayPreview"`
 	Resolved Field[[]Resolved] `key:"slipwayResolved"`
+	// Outdated marks the outputs and exports that a deploy could not update.
+	Outdated Field[OutdatedOutputs] `key:"slipwayOutdated"`
 	// Moves is written only by cdkd.
 	Moves Field[[]Move] `key:"pendingMovesOut"`
 }
@@ -132,9 +134,10 @@ func (r *Resource) OptionalKeys() map[string]json.RawMessage {
 
 // Unfinished is the stored form of provider.Unfinished, which explains the fields.
 type Unfinished struct {
-	Create    bool `json:"create,omitempty"`
-	Partial   bool `json:"partial,omitempty"`
-	Spreading bool `json:"spreading,omitempty"`
+	Create    bool   `json:"create,omitempty"`
+	Partial   bool   `json:"partial,omitempty"`
+	Spreading bool   `json:"spreading,omitempty"`
+	Request   string `json:"request,omitempty"`
 }
 
 // OwnStack identifies the CloudFormation stack that has deployed a single resource.

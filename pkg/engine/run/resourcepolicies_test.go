@@ -105,6 +105,17 @@ func TestAChangeThatTheSDKProviderCannotMakeGoesToCloudControl(t *testing.T) {
 	}
 }
 
+func TestARollingUpdateThatCloudControlLeavesOutIsNotInForce(t *testing.T) {
+	w := newWorld(t)
+	layered(w)
+	w.deploy(one("G", scalingGroup("one", object{})))
+	w.cloud.forget()
+
+	h := w.deploy(one("G", scalingGroup("two", rollingBy(object{}), "Context")))
+
+	w.partial(h, says("the UpdatePolicy is not followed"), calls("update G"))
+}
+
 func TestThePlanExplainsTheEffectOfAnUpdatePolicy(t *testing.T) {
 	for _, c := range []struct {
 		next    object
@@ -114,7 +125,6 @@ func TestThePlanExplainsTheEffectOfAnUpdatePolicy(t *testing.T) {
 		{scalingGroup("two", rollingBy(object{"PauseTime": "5 minutes"})), "is not a duration", false},
 		{scalingGroup("two", rollingBy(object{"MaxBatch": 1})), "has no MaxBatch", false},
 		{scalingGroup("two", rollingBy(object{"MinInstancesInService": 2})), "less than the group's MaxSize", false},
-		{scalingGroup("two", rollingBy(object{}), "Context"), "the UpdatePolicy is not followed", true},
 		{scalingGroup("two", object{"UseOnlineResharding": true}), "UseOnlineResharding of the UpdatePolicy is not followed", true},
 		{scalingGroup("two", refreshBy(object{})), "needs the Strategy Rolling or ReplaceRootVolume", false},
 		{scalingGroup("two", refreshBy(object{"Strategy": "Rolling", "Preferences": object{"Warmup": 1}})), "Preferences has no Warmup", false},

@@ -83,6 +83,8 @@ type handle struct {
 	Identifier string `json:"identifier,omitempty"`
 	// Reads counts the failed reads of the resource. The count restarts when the request is sent.
 	Reads int `json:"reads,omitempty"`
+	// StaleReads counts the reads after an update that have returned a previous value.
+	StaleReads int `json:"staleReads,omitempty"`
 	// Name records whether the resource's name was available before the create.
 	Name availability `json:"name,omitempty"`
 	// Repeat is true if the request was sent as a retry, after an earlier call that may have taken effect.
@@ -182,7 +184,7 @@ func (p *Provider) Read(ctx context.Context, req provider.Request) (provider.Sna
 // progress converts the status of a Cloud Control request to a provider.Progress.
 func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types.ProgressEvent, h handle) (provider.Progress, error) {
 	if ev == nil {
-		return provider.Progress{}, &provider.Error{Kind: provider.KindUnavailable, Message: "Cloud Control returned no progress event"}
+		return provider.Progress{}, errNoProgressEvent()
 	}
 	h.RequestToken = aws.ToString(ev.RequestToken)
 	h.Operation = string(ev.Operation)
@@ -209,6 +211,10 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 		retry = max(ev.RetryAfter.Sub(p.Clock.Now()), 0)
 	}
 	return unfinished(req, h, retry)
+}
+
+func errNoProgressEvent() error {
+	return &provider.Error{Kind: provider.KindUnavailable, Message: "Cloud Control returned no progress event"}
 }
 
 // failed returns the step's result for a Cloud Control request that has failed or was canceled.
@@ -249,8 +255,13 @@ func awaitEarlier(req provider.Request, operation types.Operation) (provider.Pro
 		return provider.Progress{}, provider.StoppedBeforeWrite(req.Attempt <= 1) // Cloud Control would have recognized the token of an accepted request.
 	}
 	progress, err := unfinished(req, handle{Operation: string(operation), Unsent: true, Identifier: req.PhysicalID}, busyDelay)
+	if err != nil {
+		return progress, err
+	}
+
 	progress.Waiting = provider.BusyReason
-	return progress, err
+	progress.Handle.Request = req.Unfinished.Request // This run may be cut off too.
+	return progress, nil
 }
 
 // unfinished returns the progress of an operation that must be polled again.
@@ -261,7 +272,7 @@ func unfinished(req provider.Request, h handle, retry time.Duration) (provider.P
 	}
 	return provider.Progress{
 		PhysicalID: h.Identifier,
-		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: !h.Unsent},
+		Handle:     &provider.Handle{Version: handleVersion, Provider: providerName, Data: data, Passive: !h.Unsent, Request: h.RequestToken},
 		RetryAfter: retry,
 	}, nil
 }

@@ -95,7 +95,7 @@ var calls = map[types.Operation]string{
 func failedPoll(h handle, err error) error {
 	failure := apierror.OfIdempotent(err, apiKinds)
 	if h.Operation == string(types.OperationCreate) {
-		failure.Unfinished = &provider.Unfinished{Partial: true}
+		failure.Unfinished = &provider.Unfinished{Partial: true, Request: h.RequestToken}
 	}
 	return failure
 }

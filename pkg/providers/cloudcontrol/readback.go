@@ -26,6 +26,9 @@ import (
 // total, after which the resource is considered unreadable.
 const maxReads = 10
 
+// maxStaleReads is how often a read is repeated that still has the values from before an update. The delays add up to one minute.
+const maxStaleReads = 7
+
 // readDelay returns the delay before the next read. The delay grows from one second to sixteen.
 func readDelay(reads int) time.Duration { return time.Second << min(reads, 4) }
 
@@ -60,8 +63,7 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	done, err := p.readBack(ctx, req, h.Identifier)
 	switch updated := ev.Operation == types.OperationUpdate; {
 	case err == nil && updated:
-		done.Warning = cmp.Or(notReverted(req), notApplied(req, done.Observed))
-		return done, nil
+		return verified(req, h, done)
 	case err == nil, ctx.Err() != nil:
 		return done, err
 	case h.Reads < maxReads && (provider.Retryable(err) || provider.IsNotFound(err)):
@@ -89,19 +91,36 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	return done, err
 }
 
-// notApplied returns a warning if the read after an update has previous values. A handler can report a success and change nothing
-// (https://github.com/go-to-k/cdkd/blob/b7866473/src/provisioning/cloud-control/unapplied-update.ts). A rollback is not checked, because AWS
-// can't revert some settings.
-func notApplied(req provider.Request, live map[string]any) string {
+// verified checks the read after an update, because a handler can report a success and change nothing
+// (https://github.com/go-to-k/cdkd/blob/b7866473/src/provisioning/cloud-control/unapplied-update.ts). While a changed property still has its
+// previous value, the resource is read again. The read may only be late, so the update does not fail. A rollback is not checked, because
+// AWS can't revert some settings.
+func verified(req provider.Request, h handle, done provider.Progress) (provider.Progress, error) {
 	if req.Undoing {
-		return ""
+		done.Warning = notReverted(req)
+		return done, nil
 	}
 
-	stale := slices.Concat(readback.Unchanged(req, live), readback.Unremoved(req, nil, live))
-	if len(stale) == 0 {
-		return ""
+	stale := collections.SortUnique(slices.Concat(readback.Unchanged(req, done.Observed), readback.Untagged(req, done.Observed)))
+	if len(stale) > 0 && h.StaleReads < maxStaleReads && !req.Stop {
+		h.StaleReads++
+		progress, err := unfinished(req, h, readDelay(h.StaleReads-1))
+		progress.Waiting = "a read still returns the previous value of " + strings.Join(stale, ", ")
+		return progress, err
 	}
-	return readback.Warning(collections.SortUnique(stale))
+	if len(stale) > 0 {
+		done.NotInForce = &provider.NotInForce{
+			Properties: stale, Reason: "Cloud Control has reported a success, but a read still returns the previous value",
+			Next: "Deploy again, in case that read was late. If the value stays, deploy with --cloudformation " + req.Type + ", or revert the change.",
+		}
+	}
+
+	// The handler decides what any other removal does, as it does for CloudFormation.
+	kept := slices.DeleteFunc(readback.Unremoved(req, nil, done.Observed), func(name string) bool { return slices.Contains(stale, name) })
+	if len(kept) > 0 {
+		done.Warning = readback.Warning(kept)
+	}
+	return done, nil
 }
 
 // resultWithoutRead builds the result of an operation whose resource can't be read. The result has no live properties for later drift

@@ -1,6 +1,7 @@
 package cloudcontrol
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,8 +13,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/livemodel"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -45,10 +48,44 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 		return resultWithoutRead(req, req.PhysicalID, attributesAfterUpdate(req), err)
 	}
 	live.Warning = notReverted(req)
-	if req.Unfinished != nil && live.Warning == "" {
-		live.Warning = "an earlier request for " + req.LogicalID + " may still be running, which a read through Cloud Control does not show"
+	if req.Unfinished != nil && req.Unfinished.Partial {
+		return p.afterEarlier(ctx, req, live)
 	}
 	return live, nil
+}
+
+// afterEarlier ends an update that has nothing to send, because a request which a forced unlock has given up has written the same values.
+// A read may show them long before that request ends, so the request's result is the result of the update.
+func (p *Provider) afterEarlier(ctx context.Context, req provider.Request, live provider.Progress) (provider.Progress, error) {
+	token := req.Unfinished.Request
+	if token == "" {
+		live.Warning = cmp.Or(live.Warning, "an earlier request for "+req.LogicalID+" may still be running, and its token is not known")
+		return live, nil
+	}
+
+	out, err := p.Client(req.Account, req.Region).GetResourceRequestStatus(ctx, &cloudcontrol.GetResourceRequestStatusInput{RequestToken: &token})
+	switch {
+	case awscall.Code(err) == "RequestTokenNotFoundException": // Cloud Control forgets a request after seven days.
+		return live, nil
+	case err != nil:
+		return provider.Progress{}, wrap(err)
+	case out.ProgressEvent == nil:
+		return provider.Progress{}, errNoProgressEvent()
+	}
+
+	switch status := out.ProgressEvent.OperationStatus; {
+	case status == types.OperationStatusSuccess:
+		return live, nil
+	case status != types.OperationStatusFailed && status != types.OperationStatusCancelComplete:
+		return awaitEarlier(req, types.OperationUpdate)
+	case req.Undoing: // The resource has the values to return to, whatever has become of the request.
+		return live, nil
+	}
+	return provider.Progress{}, &provider.Error{
+		Kind: provider.KindFailed, Code: cmp.Or(string(out.ProgressEvent.ErrorCode), "Cancelled"), RequestID: token,
+		Message:    texts.JoinNonEmpty(": ", "the request of an earlier run has failed", aws.ToString(out.ProgressEvent.StatusMessage)),
+		Unfinished: &provider.Unfinished{}, // The new mark lacks the token, so that the failure is reported once.
+	}
 }
 
 // modelsOf returns the previous and the desired properties of an update. In a rollback, both lack the properties that AWS can't revert, so

@@ -214,7 +214,7 @@ var laws = []struct {
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
 	{levelsReached, "A plan that overwrites drift or an accepted value reaches the levels that it would reach had a deploy made that change."},
 	{changesApplied, "An update is read back. It fails with `" + sdk.CodeNotApplied + "` if a changed property still has its previous value after five minutes. " +
-		"It [warns](#what-only-warns) if a removed one does."},
+		"So does a reset, and any other removal [warns](#what-only-warns)."},
 	{foreignUntouched, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
 	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](../reference/levels.md#destructive-changes)."},
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
@@ -277,9 +277,9 @@ func writeLaws(b *strings.Builder, coverage []sdk.Coverage, cases []Case) error 
 	prose(b, `
 ## What only warns
 
-The read at the end of an update also checks removals, and the updates of Cloud Control. Both use the comparison in
-´pkg/providers/internal/readback´. They make no further request, so they may see an old value, and only warn. The warning names the
-properties and quotes no value.
+The read at the end of an update also checks removals, with the comparison in ´pkg/providers/internal/readback´. A removal fails only if an SDK
+provider has sent a reset value, and no other type of resource sets that property. Through Cloud Control, a removed tag that stays makes the deploy
+´PARTIAL´, as a changed property does. Any other removal is read once, and only warns. The warning names the properties and quotes no value.
 
 A removed value causes no warning if it is listed as kept, or if it may be the default:
 

@@ -83,6 +83,9 @@ func TestACorrectUpdateOfARecordedResourceCausesNoWarning(t *testing.T) {
 
 			warns := len(readback.Unchanged(req, r.Live))+len(readback.Unremoved(req, defaults[r.Type], r.Live)) > 0
 
+			if len(readback.NotReset(req, defaults[r.Type], r.Live)) > 0 && !slices.Contains(reallyDifferent, r.Type+" "+name) {
+				t.Errorf("%s: the removal of %s with the value %.200s fails", r.Record, name, text(r.Live[name]))
+			}
 			if warns && !slices.Contains(slices.Concat(reallyDifferent, unknownDefaults), r.Type+" "+name) {
 				t.Errorf("%s: the update of %s from %.200s to %.200s causes a warning", r.Record, name, text(r.Live[name]), text(r.Declared[name]))
 			}

@@ -2,9 +2,11 @@ package sdk
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/readback"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -22,7 +24,8 @@ const (
 )
 
 // readBack checks that the read at the end of an update shows the changes. If a change is not visible yet, it returns the delay before the
-// next read. If the change never becomes visible, it returns an error. A removal that is not visible only causes a warning.
+// next read. If the change never becomes visible, it returns an error. The same holds for a removal whose reset value was sent. Any
+// other removal that is not visible only causes a warning.
 func (m *machine[C]) readBack(c *Call[C], live Live) (time.Duration, error) {
 	// Skip the check with --no-wait, because the user has accepted that changes may be pending. Skip it in a rollback too, because AWS can't
 	// revert some settings.
@@ -30,9 +33,10 @@ func (m *machine[C]) readBack(c *Call[C], live Live) (time.Duration, error) {
 		return 0, nil
 	}
 
-	stale := readback.Unchanged(c.Request, live.Properties)
+	defaults := m.defaults(c)
+	stale := collections.SortUnique(slices.Concat(readback.Unchanged(c.Request, live.Properties), readback.NotReset(c.Request, defaults, live.Properties)))
 	if len(stale) == 0 {
-		if remaining := readback.Unremoved(c.Request, m.defaults(c), live.Properties); len(remaining) > 0 {
+		if remaining := readback.Unremoved(c.Request, defaults, live.Properties); len(remaining) > 0 {
 			c.Warn(texts.JoinNonEmpty("; ", c.Noted(warningNote), readback.Warning(remaining)))
 		}
 		return 0, nil

@@ -31,7 +31,7 @@ func TestABucketIsNotLockedUnlessTheTemplateAsksForIt(t *testing.T) {
 	runScript(t, updating("AWS::S3::Bucket", "bucket", off, bucketPlain), "", bucketTagsRead)
 }
 
-func TestAnObjectLockThatIsTurnedOffStaysWithAWarning(t *testing.T) {
+func TestAnObjectLockThatIsTurnedOffIsNotInForce(t *testing.T) {
 	req := updating("AWS::S3::Bucket", "bucket", bucketWithRetention, `{"BucketName": "bucket", "ObjectLockEnabled": false}`)
 
 	progress, err := dialogue{}.play(t, req, exchange{"PutObjectLockConfiguration", "!Rule", "<R></R>"}, bucketTagsRead, bucketLockRead)
@@ -39,8 +39,8 @@ func TestAnObjectLockThatIsTurnedOffStaysWithAWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(progress.Warning, "Object Lock stays enabled") {
-		t.Errorf("the warning is %q", progress.Warning)
+	if progress.NotInForce == nil || progress.NotInForce.Properties[0] != "ObjectLockEnabled" {
+		t.Errorf("%+v is not in force, want ObjectLockEnabled", progress.NotInForce)
 	}
 }
 

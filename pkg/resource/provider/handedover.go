@@ -77,7 +77,10 @@ func (h cloudControlFallback) result(ctx context.Context, req Request, progress 
 	if Retryable(err) {
 		return Progress{}, &Error{Kind: KindOf(err), Undecided: true, Err: err}
 	}
-	return Progress{Done: true, PhysicalID: req.PhysicalID, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread}, nil
+	return Progress{
+		Done: true, PhysicalID: req.PhysicalID, Attributes: found.Attributes, Observed: found.Properties, Unread: found.Unread,
+		NotInForce: progress.NotInForce,
+	}, nil
 }
 
 // beforeRequest annotates an error from the read that precedes a Cloud Control update or delete. On the first attempt nothing has been

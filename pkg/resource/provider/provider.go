@@ -166,6 +166,8 @@ type Handle struct {
 	// Passive is true if the operation is only waiting for the service, and the provider can check on it without changing anything (see
 	// Request.Peek).
 	Passive bool `json:"passive,omitempty"`
+	// Request is the token of the open request to Cloud Control, or "". It becomes Unfinished.Request if the operation is given up.
+	Request string `json:"request,omitempty"`
 }
 
 // Progress is the result of one call to Create, Update, Delete or Poll. If the operation is done, Progress describes the resource.

@@ -14,6 +14,8 @@ type Unfinished struct {
 	// Spreading is true if a rolling update, an instance refresh or a canary has not completed. An update with an UpdatePolicy then rolls a
 	// group even if no property differs.
 	Spreading bool `json:"spreading,omitempty"`
+	// Request is the token of the request to Cloud Control that was open when a Partial operation was given up, or "".
+	Request string `json:"request,omitempty"`
 }
 
 // Outstanding says what an operation in progress still has to do. The engine needs that to explain a wait, and to give it up.

@@ -25,6 +25,9 @@ type HandlerRules struct {
 	// Unpatchable lists the properties with which the update handler rejects every patch. A resource that has one of them is updated in a
 	// CloudFormation stack of its own.
 	Unpatchable []string
+	// Ignored lists the properties whose patch Cloud Control reports as a success without applying it. An update that changes one of them is
+	// made in a CloudFormation stack of its own.
+	Ignored []string
 	// Refused lists the values that the read handler returns and the update handler refuses.
 	Refused []RefusedValue
 	// Computed is a field that the read handler computes from another one. The update handler rejects the two together, and a change of the
@@ -70,6 +73,11 @@ func (r HandlerRules) Redeclares(property string, live any, desired map[string]a
 // Unpatchable reports whether Cloud Control can't update a resource to the given properties.
 func Unpatchable(typeName string, desired map[string]any) bool {
 	return slices.ContainsFunc(HandlersOf(typeName).Unpatchable, func(name string) bool { return desired[name] != nil })
+}
+
+// IgnoredByCloudControl returns the properties of HandlerRules.Ignored that an edit changes.
+func (e Edit) IgnoredByCloudControl() []string {
+	return slices.DeleteFunc(slices.Clone(HandlersOf(e.Type).Ignored), func(name string) bool { return !e.changes(name) })
 }
 
 func anyValue(any, map[string]any) bool { return true }
@@ -172,6 +180,8 @@ var handlerRules = map[string]HandlerRules{
 	"AWS::DataSync::Task":              {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
 	"AWS::DMS::Endpoint":               keeping("Password", ""),
 	"AWS::DocDBElastic::Cluster":       keeping("AdminUserPassword", ""),
+	"AWS::EC2::NetworkInterface":       {Source: "https://github.com/go-to-k/cdkd/issues/7099", Ignored: []string{"PrivateIpAddresses"}},
+	"AWS::EC2::TrafficMirrorSession":   {Source: updateMeasurements, Ignored: []string{"NetworkInterfaceId"}},
 	"AWS::EC2::Volume": {
 		Source: rejectedPatchesURL,
 		Refused: []RefusedValue{

@@ -52,6 +52,17 @@ func (e Executor) ownStackOf(input runstore.OperationInput, typeName string, bef
 	return own
 }
 
+// needsMoreThanPatch reports whether Cloud Control would leave out a part of an update. A rollback keeps its route, because it must not
+// depend on an import.
+func needsMoreThanPatch(input runstore.OperationInput, before *state.Resource) bool {
+	if input.Operation.Action != plan.ActionUpdate || plan.RoleOf(input.Operation.ID).Undo {
+		return false
+	}
+
+	t := provider.Request{Type: input.Operation.Type, Registered: input.Schema}.Schema()
+	return len(ownstack.Unpatched(t, before, input.Recordable())) > 0
+}
+
 // lacksSecret returns an error if a stack's template would get "***" in place of a secret that the run does not have.
 func lacksSecret(input runstore.OperationInput, req provider.Request) *provider.Error {
 	if req.OwnStack == nil || input.Secrets == nil || !jsonvalue.Contains(input.Properties, secret.Mask) {

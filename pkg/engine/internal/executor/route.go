@@ -36,6 +36,7 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 	if route == provider.RouteCloudControl && input.Creates() {
 		p = e.withSDKCleanup(op.Type, p)
 	}
+	input.OwnStack = input.OwnStack || (route == provider.RouteCloudControl && needsMoreThanPatch(input, before))
 	own := e.ownStackOf(input, op.Type, before, err == nil)
 	// CloudFormation sends nothing for an unchanged template. The values stay those of the template, so the stack does not drift.
 	if own == nil || (onlyResends(input) && err == nil) {

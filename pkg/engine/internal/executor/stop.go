@@ -188,7 +188,8 @@ func (e Executor) endWait(ctx context.Context, c *providerCall, op runlog.Op, pr
 	}
 
 	if !op.OnlyReads {
-		return e.leaveUnfinished(ctx, c, stopped(op, "the run has lost its lock, and has given it up"), provider.Unfinished{Partial: true}, progress)
+		mark := provider.Unfinished{Partial: true, Request: openRequest(op)}
+		return e.leaveUnfinished(ctx, c, stopped(op, "the run has lost its lock, and has given it up"), mark, progress)
 	}
 	return e.leaveUnfinished(ctx, c, stopped(op, reasonNotAwaited), provider.Unfinished{}, progress)
 }

@@ -71,6 +71,7 @@ func cutOff(c *providerCall, op runlog.Op) (_ runlog.Op, err error) {
 	// An update without a handle may have begun to spread its version just before its process died.
 	spreading := op.Leaves != "" || (op.Handle == nil && c.input.UpdatePolicy != nil)
 
+	request := openRequest(op)
 	op = notRepeated(op)
 	op.Masked = c.input.Secrets.Changed()
 	if c.before == nil {
@@ -79,7 +80,7 @@ func cutOff(c *providerCall, op runlog.Op) (_ runlog.Op, err error) {
 
 	attempted := *c.before
 	attempted.Properties = c.input.Recordable()
-	unfinished.Mark(&attempted, provider.Unfinished{Partial: true, Spreading: spreading})
+	unfinished.Mark(&attempted, provider.Unfinished{Partial: true, Spreading: spreading, Request: request})
 	recordUpdatePolicy(&attempted, c.input)
 
 	op.Unfinished = true
@@ -88,6 +89,14 @@ func cutOff(c *providerCall, op runlog.Op) (_ runlog.Op, err error) {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
 	return op, nil
+}
+
+// openRequest returns the token of the request to Cloud Control that an operation waits for, or "".
+func openRequest(op runlog.Op) string {
+	if op.Handle == nil {
+		return ""
+	}
+	return op.Handle.Request
 }
 
 // recordMark sets, keeps or removes the mark in the entry that an operation has produced.

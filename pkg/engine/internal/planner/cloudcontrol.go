@@ -44,14 +44,7 @@ func (c routedChange) checkCloudControl() diag.Diagnostics {
 	if !known || !updates {
 		return diags
 	}
-	kept := livemodel.Kept(t, before.Properties, desired)
-	if editOf(c.in, change.LogicalID, desired).PromotesReplica() {
-		kept = slices.DeleteFunc(kept, func(path string) bool { return path == resourcetype.ReplicaSource })
-		warn(resourcetype.ReplicaSource, change.LogicalID+" is not promoted, and stays a read-only replica",
-			"Cloud Control can't tell the handler that "+resourcetype.ReplicaSource+" was removed",
-			"To promote it, run `aws rds promote-read-replica --region "+c.in.Scope.Pseudo.Region+" --db-instance-identifier "+before.PhysicalID+"`, or pass")
-	}
-	if len(kept) > 0 {
+	if kept := livemodel.Kept(t, before.Properties, desired); len(kept) > 0 { // ownstack.Unpatched has passed over these.
 		warn(kept[0], change.LogicalID+" keeps its current "+strings.Join(kept, ", "),
 			"Cloud Control can't remove a write-only property, although some handlers reset one when another property changes",
 			"State the value that you want, or pass")

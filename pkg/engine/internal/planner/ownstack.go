@@ -44,6 +44,8 @@ func (c routedChange) checkOwnStack() diag.Diagnostics {
 		note.Detail = "that route is chosen for " + change.Type
 	case c.reshards(change):
 		note.Detail = "only CloudFormation follows the UpdatePolicy " + resourcetype.OnlineResharding
+	case len(c.unpatched(change)) > 0:
+		note.Detail = "Cloud Control would not apply the change of " + strings.Join(c.unpatched(change), ", ")
 	case resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]):
 		if change.Action != diff.ActionUpdate {
 			return nil // Cloud Control can create the replacement.
@@ -63,6 +65,21 @@ func (c routedChange) checkOwnStack() diag.Diagnostics {
 		})
 	}
 	return diags
+}
+
+// unpatched returns the paths for which an update leaves Cloud Control for a stack of its own.
+func (c *comparison) unpatched(change diff.Change) []string {
+	id := change.LogicalID
+	if change.Action != diff.ActionUpdate || c.Providers == nil {
+		return nil
+	}
+	if route, _ := c.route(c.req.Options, c.facts.Types, c.working.Persisted, id, change.Type, c.result.Desired[id]); route != provider.RouteCloudControl {
+		return nil
+	}
+
+	t, _ := c.facts.Types.Lookup(change.Type)
+	before, desired := c.result.Judged(id, workingstate.Entry(c.working.Persisted, id), c.result.Desired[id])
+	return ownstack.Unpatched(t, before, desired)
 }
 
 // checkImport says that an existing resource is imported into a stack of its own, and refuses one that CloudFormation can't import.
@@ -131,7 +148,7 @@ func (c *comparison) withMissingOutputs(again map[string]bool) map[string]bool {
 func (c *comparison) entryAsWritten(change diff.Change) *state.Resource {
 	r := workingstate.Entry(c.working.Persisted, change.LogicalID)
 	leaves := resourcetype.LeavesCloudControl(change.Type) || resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]) ||
-		c.reshards(change)
+		c.reshards(change) || len(c.unpatched(change)) > 0
 	if r == nil || !PrefersOwnStack(c.req.Options, change.LogicalID, change.Type, r) && !leaves && !c.redeclaresSecret(change, r) {
 		return r
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcepolicy"
@@ -118,6 +119,11 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	desired := c.result.Desired[res.LogicalID]
 	if why := c.throughCloudControl(res, name, desired); why != "" {
 		report(diag.Warning, "the "+name+" is not followed", "the resource goes through Cloud Control, "+why, "")
+		if replaces := follow[resourcepolicy.RollingUpdate] != nil || follow[resourcepolicy.InstanceRefresh] != nil; replaces && changesLaunch(change) {
+			last := &diags[len(diags)-1]
+			last.Code = codes.NotInForce
+			last.Next = "The running instances keep their old configuration. After the deploy, start an instance refresh in Auto Scaling."
+		}
 		return diags
 	}
 	if len(intrinsic.HasUnknown(follow)) > 0 {

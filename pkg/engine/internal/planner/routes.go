@@ -138,7 +138,7 @@ func (c *comparison) judgeEachChange(ctx context.Context) error {
 		}
 		routed := routedChange{comparison: c, change: change}
 		routed.via, routed.unrouted = c.route(c.req.Options, c.facts.Types, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
-		if c.reshards(change) {
+		if c.reshards(change) || len(c.unpatched(change)) > 0 {
 			_, routed.via, routed.unrouted = c.Providers.For(change.Type, provider.RouteCloudFormation, nil)
 		}
 		var found diag.Diagnostics

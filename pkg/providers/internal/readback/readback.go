@@ -18,10 +18,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
-// Warning returns the message for properties that still have their previous values. It names them, and quotes no value.
+// Warning returns the message for properties that still have values which the template has dropped. It names them, and quotes no value.
 func Warning(properties []string) string {
-	return "AWS has accepted the update, but then returned the previous value of " + strings.Join(properties, ", ") +
-		"; that read may have been out of date, so check the resource"
+	return "a read after the update still has the removed value of " + strings.Join(properties, ", ") +
+		"; AWS may keep it, another resource may declare it, or the read may be late, so state the value that you want"
 }
 
 // Unchanged returns the sorted names of the properties that an update has changed, and that certainly have their previous values in live.

@@ -108,3 +108,26 @@ func TestOnlyARemovedValueThatCannotBeADefaultCountsAsRemaining(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyARemovalWhoseResetWasSentCountsAsNotApplied(t *testing.T) {
+	for name, c := range map[string]struct {
+		typeName, was string
+		defaults      map[string]any
+		want          string
+	}{
+		"the reset differs from the value": {"IAM::Role", `{"Description":"for jobs"}`, map[string]any{"Description": "managed elsewhere"}, "Description"},
+		"the provider turns it off":        {"SQS::Queue", `{"ContentBasedDeduplication":true}`, map[string]any{"ContentBasedDeduplication": false}, "ContentBasedDeduplication"},
+		"the value is the default":         {"SQS::Queue", `{"ContentBasedDeduplication":false}`, map[string]any{"ContentBasedDeduplication": false}, ""},
+		"no reset is sent":                 {"IAM::Role", `{"Description":"for jobs"}`, nil, ""},
+		"another resource may set it":      {"Logs::LogGroup", `{"RetentionInDays":7}`, map[string]any{"RetentionInDays": nil}, ""},
+	} {
+		req := updateOf(t, c.typeName, c.was, `{}`)
+
+		if got := strings.Join(NotReset(req, c.defaults, req.Previous), " "); got != c.want {
+			t.Errorf("%s: %q is not applied, want %q", name, got, c.want)
+		}
+		if got := NotReset(req, c.defaults, c.defaults); len(got) > 0 {
+			t.Errorf("%s: %q is not applied after a reset that has worked", name, got)
+		}
+	}
+}

@@ -19,11 +19,54 @@ import (
 // live. It leaves out the settings that are listed as kept, and the values that may be defaults. defaults has the values that the provider sends
 // in place of removed properties, and may be nil.
 func Unremoved(req provider.Request, defaults, live map[string]any) []string {
+	return removalOf(req, defaults).remainingFields(nil, req.Previous, req.Properties, live)
+}
+
+// Untagged returns the property of the tags if it is among those of Unremoved. AWS neither adds nor keeps a user's tag by itself.
+func Untagged(req provider.Request, live map[string]any) []string {
+	r := removalOf(req, nil)
+	return slices.DeleteFunc(r.remainingFields(nil, req.Previous, req.Properties, live), func(name string) bool { return !r.isTags(name) })
+}
+
+// NotReset returns those properties of Unremoved for which an SDK provider has sent a reset value that AWS has not applied. It leaves out
+// the properties that another resource may have set again.
+func NotReset(req provider.Request, defaults, live map[string]any) []string {
+	r := removalOf(req, defaults)
+	resets := collections.Merge(defaults, r.listed)
+
+	var unapplied []string
+	for dotted, reset := range resets {
+		path := strings.Split(dotted, ".")
+		was, _ := jsonvalue.Field(req.Previous, path...)
+		is, _ := jsonvalue.Field(req.Properties, path...)
+		now, _ := jsonvalue.Field(live, path...)
+		_, depends := reset.(resourcetype.Described)
+		if is == nil && !depends && differ(path, was, reset, r.compared) && r.covers(path, now, was) {
+			unapplied = append(unapplied, path[0])
+		}
+	}
+
+	return slices.DeleteFunc(r.remainingFields(nil, req.Previous, req.Properties, live), func(name string) bool {
+		return !slices.Contains(unapplied, name) || setByOthers(name)
+	})
+}
+
+// setByOthers reports whether a resource of some type sets a property of that name on its target, as Custom::LogRetention does.
+func setByOthers(property string) bool {
+	for facts := range resourcetype.All() {
+		if slices.Contains(facts.Sets.Properties, property) {
+			return true
+		}
+	}
+	return false
+}
+
+func removalOf(req provider.Request, defaults map[string]any) removal {
 	r := removal{update: update{req.Schema(), resourcetype.Of(req.Type)}, desired: req.Properties, defaults: defaults, listed: map[string]any{}}
 	for _, setting := range provider.RemovedSettings(req.Type, provider.RouteSDK, req.Previous, req.Properties) {
 		r.listed[setting.Path] = setting.Value
 	}
-	return r.remainingFields(nil, req.Previous, req.Properties, live)
+	return r
 }
 
 // removal finds the values that have outlasted their removal from the template.

@@ -142,6 +142,9 @@ func (p Provider) run(ctx context.Context, req provider.Request, pos position) (
 		if pos.Action == actionDelete {
 			return provider.Progress{Done: true, PhysicalID: req.PhysicalID, Warning: pos.Warning}, nil
 		}
+		if pos.Action == actionCreate && lacksMetadata(s, pos) {
+			return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: codeFailed, Message: pos.Warning, NoEffect: !req.Repeat}
+		}
 		pos.Phase = phaseResource
 		return p.run(ctx, req, pos)
 	case phaseResource:
@@ -151,7 +154,7 @@ func (p Provider) run(ctx context.Context, req provider.Request, pos position) (
 }
 
 // changeReceiver takes one step in updating the receiver (the CloudFormation stack that cfn-init and cfn-signal call). If that stack can't
-// be used, the operation continues without it and reports a warning.
+// be used, it sets pos.Warning.
 func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (done bool, err error) {
 	done, err = s.converge(ctx, pos)
 	failure := sdk.Errors{}.Of(err)
@@ -167,6 +170,12 @@ func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (d
 		return false, &provider.Error{Kind: provider.KindTimeout, Code: codeFailed, Message: "the signal receiver " + s.req.Stack + " is still busy in CloudFormation"}
 	}
 	return done || pos.Warning != "", nil
+}
+
+// lacksMetadata reports whether a deploy has cfn-init metadata that the receiver has not got. Health checks can take the place of signals,
+// but nothing else configures the instances.
+func lacksMetadata(s stack, pos position) bool {
+	return pos.Warning != "" && s.wanted.Metadata != "" && pos.Action != actionDelete && !s.req.Undoing
 }
 
 // changeResource runs one step of the wrapped provider.
@@ -270,7 +279,11 @@ func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure err
 // saves that metadata among the resource's attributes. A later delete or rollback needs it.
 func finished(s stack, pos position, progress provider.Progress) provider.Progress {
 	progress.PhysicalID = pos.PhysicalID
-	progress.Warning = cmp.Or(pos.Warning, progress.Warning)
+	if lacksMetadata(s, pos) {
+		progress.NotInForce = progress.NotInForce.And(&provider.NotInForce{Reason: pos.Warning, Next: "Correct that, and deploy another change of the resource."})
+	} else {
+		progress.Warning = cmp.Or(pos.Warning, progress.Warning)
+	}
 	if s.wanted.Metadata != "" && pos.Action != actionDelete && (pos.Warning == "" || s.req.Attributes[provider.SignalsAttribute] != nil) {
 		attributes := map[string]any{provider.SignalsAttribute: s.wanted.Metadata}
 		maps.Copy(attributes, progress.Attributes)

@@ -276,6 +276,18 @@ func TestAFailureSignalFailsTheCreate(t *testing.T) {
 	}
 }
 
+func TestWithoutAReceiverNoInstanceStartsThatNeedsItsMetadata(t *testing.T) {
+	r := newRig()
+	*r.formation = formation{denied: true}
+	r.boot = func(provider.Request) error { return errors.New("the instance has started") }
+
+	_, err := r.do(t, r.receiver.Create, "A", oneSignal)
+
+	if err == nil || !strings.Contains(err.Error(), "cloudformation:CreateStack") {
+		t.Errorf("the error is %v, want it to name the denied action", err)
+	}
+}
+
 func TestWithoutAReceiverTheCreateWarnsAndWaitsForHealthChecks(t *testing.T) {
 	for want, f := range map[string]formation{
 		"cloudformation:CreateStack": {denied: true},
@@ -289,7 +301,7 @@ func TestWithoutAReceiverTheCreateWarnsAndWaitsForHealthChecks(t *testing.T) {
 			}
 			return nil
 		}
-		progress, err := r.do(t, r.receiver.Create, "A", oneSignal)
+		progress, err := r.do(t, r.receiver.Create, "A", provider.Signals{Count: 1, Timeout: time.Minute})
 		if err != nil || !strings.Contains(progress.Warning, want) || progress.Attributes[provider.SignalsAttribute] != nil || r.body != f.body {
 			t.Errorf("%s: got %+v, %v, and the stack is %s", want, progress, err, r.body)
 		}

@@ -236,7 +236,9 @@ func putLock(ctx context.Context, c *call) error {
 	}
 
 	if sdk.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") == "false" && !c.Undoing {
-		c.Warn("the bucket's Object Lock stays enabled, because S3 can't turn it off")
+		c.NotInForce(provider.NotInForce{
+			Properties: []string{"ObjectLockEnabled"}, Reason: "S3 can't turn Object Lock off", Next: "Set ObjectLockEnabled to true again.",
+		})
 	}
 	if c.Text("ObjectLockEnabled") != "true" && c.Known("ObjectLockConfiguration") == nil {
 		return nil // There is no rule to remove, and every request would enable Object Lock.
