@@ -10,6 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -138,13 +140,48 @@ func (e stackRun) followMove(ctx context.Context, h *runlog.Header) (moved bool,
 
 // lockAfterPredecessor is awaitLock for a stack whose previous run may still be open although its lock was removed. That run is recovered
 // first, because the state lacks its results. In the other modes than a control plane, the command has done this just before, unless its
-// run has waited.
-func (e stackRun) lockAfterPredecessor(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, error) {
+// run has waited. With the lock it returns the warnings that a caller of a control plane has not seen, because it did not follow the recovery.
+func (e stackRun) lockAfterPredecessor(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, diag.Diagnostics, error) {
 	if !e.mode().Distributed && h.Waiting == nil {
-		return e.awaitLock(ctx, h, req)
+		held, err := e.awaitLock(ctx, h, req)
+		return held, nil, err
 	}
 
-	wait, locked, err := e.recoverUnlocked(ctx, h.Stack, h.RunID)
+	last, open, err := e.openPredecessor(ctx, h.Stack, h.RunID)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !open {
+		held, err := e.awaitLock(ctx, h, req)
+		return held, e.leftBy(last), err
+	}
+
+	if held, err := e.lockAfterRecovery(ctx, h, req, last); held != nil || err != nil {
+		return held, nil, err
+	}
+	last, _, err = e.openPredecessor(ctx, h.Stack, h.RunID)
+	return nil, e.leftBy(last), err
+}
+
+// leftBy repeats the warnings of a stack's previous run about what may be in no state. Their code differs, so that they are repeated once.
+func (e stackRun) leftBy(last runlog.Header) (warnings diag.Diagnostics) {
+	if !e.mode().Distributed {
+		return nil
+	}
+
+	for _, d := range last.Diagnostics {
+		if d.Code == codes.OutcomeUnknown {
+			d.Code = "earlier_outcome_unknown"
+			d.Summary = "in the interrupted run " + last.RunID + ", " + d.Summary
+			warnings = append(warnings, d)
+		}
+	}
+	return warnings
+}
+
+// lockAfterRecovery takes the lock of a stack whose previous run, last, has no result yet.
+func (e stackRun) lockAfterRecovery(ctx context.Context, h runlog.Header, req request.Request, last runlog.Header) (*step.Step, error) {
+	wait, locked, err := e.recoverOpen(ctx, last)
 	if err != nil {
 		return nil, err
 	}
@@ -187,6 +224,11 @@ func (e *Engine) recoverUnlocked(ctx context.Context, stack addrs.StackRef, succ
 	if !open {
 		return 0, false, err
 	}
+	return e.recoverOpen(ctx, last)
+}
+
+// recoverOpen is recoverUnlocked for a predecessor that is known to be open.
+func (e *Engine) recoverOpen(ctx context.Context, last runlog.Header) (wait int, locked bool, err error) {
 	if _, err := e.states().Of(last.State()).ReadLock(ctx); !state.IsNotFound(err) {
 		return 0, err == nil, err
 	}

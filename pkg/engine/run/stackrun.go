@@ -40,8 +40,9 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 		return step.Step{RunID: h.RunID, Kind: step.Ended}, err
 	}
 	held, err := e.awaitOwnApproval(ctx, h, req)
+	var inherited diag.Diagnostics
 	if held == nil && err == nil {
-		held, err = e.lockAfterPredecessor(ctx, h, req)
+		held, inherited, err = e.lockAfterPredecessor(ctx, h, req)
 	}
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
@@ -74,7 +75,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 		diags = append(diags, refused...)
 	}
 	if err == nil && !diags.HasErrors() {
-		file.Warnings = diags
+		file.Warnings = append(inherited, diags...)
 		err = runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
 	}
 	if headErr := setHead.Wait(); headErr != nil {
