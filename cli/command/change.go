@@ -204,7 +204,7 @@ func (c *change) execute(ctx context.Context) error {
 	if c.flags.DryRun {
 		if c.flags.JSON {
 			return views.WriteJSON(c.Streams.Out, views.ResultDocument{
-				Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, ExecutionRole: c.role,
+				Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, Diagnostics: c.planWarnings, ExecutionRole: c.role,
 				Allowed: c.allowed(p.views), Simulated: c.Streams.Simulated,
 			})
 		}

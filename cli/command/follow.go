@@ -73,6 +73,7 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	going, _, _ := c.words()
 	pr := newProgress(c.backend, going+" "+subject(stacks), expectation(plans), plans...)
 	pr.warned.addPlanned(c.planWarnings)
+	pr.planned = c.planWarnings
 	pr.shown = c.shown
 	pr.allowed = c.allowed(plans)
 	pr.waitsShown = c.waitsShown
@@ -123,6 +124,8 @@ type progress struct {
 	view     views.ProgressView
 	// warned has the warnings that were already shown while following the run.
 	warned shownWarnings
+	// planned has the warnings that came with the plan.
+	planned diag.Diagnostics
 	// shown has the warnings that the printed plan has made needless, unless the run fails.
 	shown planview.Shown
 	// waitsShown are the reasons of the waits that were printed before the plan.
@@ -179,12 +182,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 		pr.shown = nil // The plan does not say which of its changes have happened.
 	}
 	pr.Streams.WarningsBeside(pr.shown, withoutRepeatedAdvice(root, pr.warned.others(root, outcomes)))
-	unreleased := stackstate.UnreleasedLocks(root.Diagnostics)
-	for _, o := range outcomes {
-		if o.Header.RunID != root.RunID {
-			unreleased = append(unreleased, stackstate.UnreleasedLocks(o.Header.Diagnostics)...)
-		}
-	}
+	warnings := warningsOf(pr.planned, root, outcomes)
 
 	if json {
 		doc := views.ResultDocument{
@@ -192,7 +190,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 			Allowed: pr.allowed, Simulated: pr.Streams.Simulated,
 		}
 		doc.SynthesisMs = watch.synthesis().Milliseconds()
-		doc.Diagnostics = unreleased
+		doc.Diagnostics = warnings
 		explained := false
 		for _, o := range outcomes {
 			d := views.NewRunDocument(o)
@@ -201,7 +199,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 		}
 		if root.Result != runlog.ResultSucceeded && !explained {
 			doc.Error = views.NewRunDocument(views.Outcome{Header: root}).Error
-			doc.Diagnostics = root.Diagnostics
+			doc.Diagnostics = append(onlyErrors(root.Diagnostics), warnings...)
 		}
 		if err := views.WriteJSON(pr.Streams.Out, doc); err != nil {
 			return err
@@ -218,12 +216,14 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 		showSynthesis(pr.Streams, watch, waited, root.Command)
 	}
 	pr.advise(root, outcomes)
-	return exitAfter(root.Result, unreleased)
+	return exitAfter(root.Result, warnings)
 }
 
-// exitAfter is exitOf for a run with these diagnostics. A lock that is left behind gives a successful run the exit code of a partial one.
+// exitAfter is exitOf for a run with these diagnostics. A successful run gets the exit code of a partial one if it has left a lock behind,
+// or if its outputs have not reached the caller.
 func exitAfter(result runlog.Result, list diag.Diagnostics) error {
-	if result == runlog.ResultSucceeded && len(stackstate.UnreleasedLocks(list)) > 0 {
+	unreported := slices.ContainsFunc(list, func(d diag.Diagnostic) bool { return d.Code == codes.ReportFailed })
+	if result == runlog.ResultSucceeded && (unreported || len(stackstate.UnreleasedLocks(list)) > 0) {
 		return exitError{ExitPartial}
 	}
 	return exitOf(result)

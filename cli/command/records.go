@@ -27,10 +27,10 @@ func stackOutputs(rec *state.Record, template []byte) map[string]any {
 		Outputs map[string]json.RawMessage
 	}
 	if json.Unmarshal(template, &declared) != nil {
-		return rec.Outputs // The template is not JSON, so the outputs can't be filtered.
+		return rec.CurrentOutputs() // The template is not JSON, so the outputs can't be filtered.
 	}
 	outputs := map[string]any{}
-	for name, v := range rec.Outputs {
+	for name, v := range rec.CurrentOutputs() {
 		_, written := declared.Outputs[name]
 		// Keep the outputs that the template declares by name. An output that Fn::ForEach generates is not declared by name, so also keep
 		// every name that the state does not list as an export name.

@@ -67,6 +67,13 @@ func (s shownWarnings) others(root runlog.Header, outcomes []views.Outcome) (lis
 	return mergeMadeUp(list)
 }
 
+// warningsOf returns each warning of a command once, whether or not it was shown: those of its plan, of its stacks and of its deployment.
+func warningsOf(planned diag.Diagnostics, root runlog.Header, outcomes []views.Outcome) diag.Diagnostics {
+	listed := shownWarnings{}
+	listed.addPlanned(planned)
+	return slices.Concat(onlyWarnings(planned), listed.others(root, outcomes))
+}
+
 // mergeMadeUp gives a stack and its nested stacks one warning of each kind about the values that the sandbox has made up. Some libraries
 // have a nested stack for each table. The warning has a line for each of the first stacks.
 func mergeMadeUp(list diag.Diagnostics) (merged diag.Diagnostics) {

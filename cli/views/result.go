@@ -66,9 +66,9 @@ type ResultDocument struct {
 	Plan []plan.StackView `json:"plan,omitempty"`
 	// Allowed lists the changes that --allow-change has allowed for the approval level, and the losses that it has allowed.
 	Allowed []plancheck.AllowedChange `json:"allowed,omitempty"`
-	// Error and Diagnostics are set if the deployment as a whole failed, and not the deploy of one particular stack.
-	// Diagnostics also names the stacks that are still locked.
-	Error       *ErrorDocument   `json:"error,omitempty"`
+	// Error is set if the deployment as a whole failed, and not the deploy of one particular stack.
+	Error *ErrorDocument `json:"error,omitempty"`
+	// Diagnostics has the errors of such a failure, and the warnings of the plan and of all runs, whatever the result is.
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 	// ExecutionRole has the results of checking the execution role's IAM policies. Only the bootstrap command sets it, and only together
 	// with the Plan field.

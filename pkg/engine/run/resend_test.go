@@ -78,7 +78,7 @@ func TestAFailedResendIsNamedAndLeftToTheNextDeploy(t *testing.T) {
 	template := withTopic(object{"Reader": topicReader()})
 	w := topicWorld(t, template)
 	w.cloud.script("update Reader", script{fails: fails(provider.KindAccessDenied)})
-	w.succeeded(w.deploy(template, recreateTopic), warns("Reader", "not written again", "refused by the test"))
+	w.partial(w.deploy(template, recreateTopic), warns("Reader", "not written again", "refused by the test"))
 	w.cloud.script("update Reader", script{})
 	w.cloud.forget()
 	w.succeeded(w.deploy(template), calls("update Reader"), silent("not written again"))

@@ -75,10 +75,10 @@ func TestAnOutputOfASecretIsMasked(t *testing.T) {
 		"Hidden": object{"Value": ref("Password"), "Export": object{"Name": "hidden"}},
 		"Never":  object{"Value": ref("Password"), "Condition": "Never", "Export": object{"Name": ref("Password")}},
 	}
-	w.succeeded(w.deployWith(template, password("name-of-export")), says("its name holds the value of a NoEcho parameter"))
+	w.partial(w.deployWith(template, password("name-of-export")), says("its name holds the value of a NoEcho parameter"))
 	same(w, "outputs", map[string]any{"Whole": "***", "Hidden": "***", "hidden": "***", "Plain": "small"}, w.record("App").Outputs)
 	// Without the value the name of the export is not known.
-	w.succeeded(w.deployWith(template, nil), silent("the export of Never", "the export of Hidden"),
+	w.partial(w.deployWith(template, nil), silent("the export of Never", "the export of Hidden"),
 		says("the export of Plain is left out: its name is derived from the NoEcho parameter Password"))
 	// What is published as a mask can't be read.
 	for refusal, value := range map[string]any{

@@ -105,7 +105,7 @@ func TestAnImportedSecretIsMaskedAndPassedOn(t *testing.T) {
 	w.holds(w.children(h.RunID)["Middle"], says("its name is derived from a secret of another stack"))
 	w.failed(w.deployAll(middle, reader), unbegun, says("the export out is derived from"))
 	w.cloud.script("create R", script{})
-	w.succeeded(w.deployAll(giver(firstPassword), middle, reader), calls("create R"))
+	w.partial(w.deployAll(giver(firstPassword), middle, reader), calls("create R")) // The export Named is still left out.
 	w.has("R", "DisplayName", base64.StdEncoding.EncodeToString([]byte(firstPassword)))
 }
 

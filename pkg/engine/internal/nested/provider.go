@@ -163,7 +163,7 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 // Attributes returns the outputs of a nested stack as the attributes that its parent reads.
 func Attributes(rec *state.Record) map[string]any {
 	attributes := make(map[string]any, len(rec.Outputs))
-	for name, value := range rec.Outputs {
+	for name, value := range rec.CurrentOutputs() {
 		attributes[OutputPrefix+name] = value
 	}
 	return attributes

@@ -3,6 +3,7 @@ package resolver
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -97,6 +98,10 @@ func (r references) export(ctx context.Context, name string) error {
 		if err := r.refusePreview(found.ProducerStack, found.Preview); err != nil {
 			return err
 		}
+		imported := slices.ContainsFunc(r.deployed.state.Record.Imports, func(i state.Import) bool { return i.ExportName == name })
+		if err := r.refuseOutdated("the export "+name, found.ProducerStack, found.OutdatedBy, imported); err != nil {
+			return err
+		}
 		f.Imports[name] = found.Value
 		f.producers[intrinsic.ExportPrefix+name] = producer{at, name}
 		f.ImportedFrom = append(f.ImportedFrom, state.Import{SourceStack: found.ProducerStack, SourceRegion: found.ProducerRegion, ExportName: name})
@@ -186,9 +191,25 @@ func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, 
 	if !ok {
 		return nil, diag.Diagnostics{missing}
 	}
+	read := state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output}
+	if err := r.refuseOutdated("the output "+o.Output, o.Stack, rec.OutdatedBy(o.Output), slices.Contains(r.deployed.state.Record.OutputReads, read)); err != nil {
+		return nil, err
+	}
 	if o.RoleARN == "" {
 		r.facts.producers[OutputName(o.Stack, o.Region, o.Output)] = producer{files.StateAddress, o.Output}
-		r.facts.OutputsFrom = append(r.facts.OutputsFrom, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
+		r.facts.OutputsFrom = append(r.facts.OutputsFrom, read)
 	}
 	return v, nil
+}
+
+// refuseOutdated refuses a value that the deployment outdatedBy could not update. A stack that already reads it can still be deployed, but
+// not in that deployment, which was to give it the new value.
+func (r references) refuseOutdated(what, producer, outdatedBy string, alreadyRead bool) error {
+	if outdatedBy == "" || (alreadyRead && outdatedBy != r.req.Root) {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "output_outdated", Summary: what + " of stack " + producer + " is out of date",
+		Detail: "the last deploy of that stack could not resolve its new value", Next: "Correct the output, and deploy that stack again.",
+	}}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -49,7 +50,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if d.stack.Passed != nil {
 		return nil // the parent stack deletes both rollback journals once it has succeeded too
 	}
-	c.reportOutputs(ctx, h, req, t, ws.Record.Outputs)
+	c.reportOutputs(ctx, h, req, t, ws.Record.CurrentOutputs())
 	return c.retireJournal(ctx, h, ws)
 }
 
@@ -96,8 +97,11 @@ func (d *finishedDeploy) resolveOutputs(ctx context.Context) error {
 	}
 	d.warnOfMadeUp(ctx, h, d.stack.Role, d.file, d.ops, in, set.Changes)
 	outputs, warnings := diff.Carry(in, set)
-	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
+	reportUnresolved(h, warnings)
 	d.outputs, d.lost = withoutDeleted(h, outputs, set, d.req.Forecast)
+	if d.ws.Record.SetOutdated(h.Root, outdatedOutputs(d.outputs, set)) {
+		d.ws.Changed = true
+	}
 	d.exports = outputExports(set, d.ws.Persisted, d.outputs)
 	return nil
 }
@@ -216,7 +220,7 @@ func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request
 	}
 	if err := c.Reports.Deployed(ctx, req, h.RunID, outputs); err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Code: "report_failed", Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
+			Severity: diag.Warning, Code: codes.ReportFailed, Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
 		})
 	}
 }

@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -35,6 +38,23 @@ func reportNotInForce(h *runlog.Header, file planner.File, ops map[string]runlog
 			Summary: summary, Detail: op.NotInForce.Reason, Next: op.NotInForce.Next,
 		})
 	}
+}
+
+// reportUnresolved adds the warnings about the outputs and exports that a deploy can't publish as its template declares them.
+func reportUnresolved(h *runlog.Header, warnings diag.Diagnostics) {
+	for _, d := range warnings.InStack(h.Stack.Name) {
+		d.Code = codes.NotInForce
+		d.Next = cmp.Or(d.Next, "Correct the output, and deploy again.")
+		h.Diagnostics = append(h.Diagnostics, d)
+	}
+}
+
+// outdatedOutputs returns the sorted names of the outputs and exports to store whose values are not those of the template.
+func outdatedOutputs(stored map[string]any, set diff.OutputSet) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(stored)), func(name string) bool {
+		value, resolved := set.Values[name]
+		return resolved && reflect.DeepEqual(value, stored[name])
+	})
 }
 
 // partialUnlessInForce returns PARTIAL in place of a deploy's success if h has a warning with the code NotInForce, whether the plan, an

@@ -109,6 +109,7 @@ func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req requ
 	}
 	was := file.Before
 	ws.Record.Outputs, ws.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
+	ws.Record.Extensions.Outdated.Clear()
 	ws.Record.Imports = was.Reads.Imports
 	ws.Record.OutputReads = was.Reads.OutputReads
 	ws.Changed = true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -23,7 +24,7 @@ func (c Closer) reportFailure(ctx context.Context, h *runlog.Header, req request
 	}
 	if err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Code: "report_failed", Stack: h.Stack.Name,
+			Severity: diag.Warning, Code: codes.ReportFailed, Stack: h.Stack.Name,
 			Summary: "the whole error could not be reported to the caller", Detail: err.Error(),
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -33,12 +34,15 @@ func ReportStale(h *runlog.Header, file planner.File, ops map[string]runlog.Op, 
 			unsent[id] = runlog.Unsent{Reason: "a custom resource gets no request while its properties are the same"}
 		}
 	}
+	// missed has the resources that are known to lack their write. For the others, AWS may have kept the link.
+	missed := map[string]bool{}
 	names := slices.Clone(passed)
 	nested := h.Stack.Name != state.OutermostStack(h.Stack.Name)
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if _, stale := ws.Stale[op.LogicalID]; op.Unsent != nil && op.Status == runlog.OpSucceeded && (stale || !op.Unsent.Retry) {
 			unsent[op.LogicalID] = *op.Unsent
+			missed[op.LogicalID] = op.Unsent.Retry || op.Unsent.Gone
 		}
 		if nested && !file.Initial {
 			more, err := workingstate.Recreated(op)
@@ -50,7 +54,11 @@ func ReportStale(h *runlog.Header, file planner.File, ops map[string]runlog.Op, 
 	}
 	h.Recreated = physical.Mentioned(ws.Record.Outputs, collections.SortUnique(names))
 	for _, id := range slices.Sorted(maps.Keys(unsent)) {
-		h.Diagnostics = append(h.Diagnostics, unsentWarning(h.Stack, id, file.Display.Label(id), ws.Record.Resources[id], unsent[id]))
+		d := unsentWarning(h.Stack, id, file.Display.Label(id), ws.Record.Resources[id], unsent[id])
+		if missed[id] {
+			d.Code = codes.NotInForce
+		}
+		h.Diagnostics = append(h.Diagnostics, d)
 	}
 	return nil
 }

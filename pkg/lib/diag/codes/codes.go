@@ -160,6 +160,9 @@ const (
 	UpdateSideEffect = "update_side_effect"
 )
 
+// ReportFailed means that a control plane could not return a run's outputs or its whole error to the caller.
+const ReportFailed = "report_failed"
+
 // LockNotReleased means that a run has its result, and that a stack is still locked.
 const LockNotReleased = "lock_not_released"
 
