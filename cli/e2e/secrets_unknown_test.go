@@ -147,8 +147,10 @@ func TestAHandlerDoesNotQuoteAnEarlierSecret(t *testing.T) {
 			s.quietly(fmt.Sprintf(deploy, marker, "good"), command.ExitDone)
 			s.quietly(fmt.Sprintf(deploy, marker, "bad"), command.ExitFailed, "no login with app:")
 			s.quietly("events App --json", command.ExitDone, `"secretHandler"`)
-			s.quietly(fmt.Sprintf(deploy, "the-next-one", "bad"), command.ExitFailed, "message is withheld")
-			s.quietly("destroy App --app @ --yes", command.ExitPartial, "message is withheld")
+			// The earlier value of a parameter is sealed, and that of a reference is unknown.
+			says := map[string]string{"a parameter": "no login with app:***", "a reference": "message is withheld"}[name]
+			s.quietly(fmt.Sprintf(deploy, "the-next-one", "bad"), command.ExitFailed, says)
+			s.quietly("destroy App --app @ --yes", command.ExitPartial, says)
 			s.stored()
 		})
 	}

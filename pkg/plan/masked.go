@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
@@ -36,4 +37,36 @@ func Unrestorable(was *state.Resource) string {
 
 func nestedStack(r *state.Resource) bool {
 	return resourcetype.IsStack(r.ResourceType) && r.ProvisionedBy != "cc-api"
+}
+
+// Secrets is what the sidecar has about the secrets of one resource: the digest of each secret property by its path, the digests of secret
+// attributes, whose paths begin with "@", and SealedValues.
+type Secrets map[string]string
+
+// SealedValues is the path under which Secrets has the encrypted values of the properties. The path of a property can't begin like it,
+// because a "~" is escaped there.
+const SealedValues = "~values"
+
+// Places returns the digests of the properties.
+func (s Secrets) Places() map[string]string {
+	places := maps.Clone(s)
+	maps.DeleteFunc(places, func(path, _ string) bool {
+		isEscaped := strings.HasPrefix(path, "~0") || strings.HasPrefix(path, "~1")
+		return strings.HasPrefix(path, "@") || (strings.HasPrefix(path, "~") && !isEscaped)
+	})
+	return places
+}
+
+// lostSecret returns the path of a secret that a rollback to was needs and does not have, or "". needed is the part of was that it sends.
+func (r *replay) lostSecret(was, needed *state.Resource) string {
+	if r.in.Secrets[was] != nil {
+		return ""
+	}
+	return Unrestorable(needed)
+}
+
+// restoresSecret reports whether a secret has changed since the entry was, and the rollback has its earlier value.
+func (r *replay) restoresSecret(was, current *state.Resource) bool {
+	earlier := r.in.Secrets[was]
+	return earlier != nil && !maps.Equal(earlier.Places(), r.in.Secrets[current].Places())
 }

@@ -50,6 +50,8 @@ type call struct {
 	snapshot             string
 	attempt              int
 	properties, previous map[string]any
+	wasSent              provider.WasSent
+	guards               provider.Guards
 }
 
 // try makes a call.
@@ -147,7 +149,7 @@ func (c *cloud) note(step string, req provider.Request) {
 	defer c.mu.Unlock()
 	c.calls = append(c.calls, call{
 		step: step, physicalID: req.PhysicalID, token: req.Token, attempt: req.Attempt,
-		properties: req.Properties, previous: req.Previous, snapshot: req.FinalSnapshot,
+		properties: req.Properties, previous: req.Previous, snapshot: req.FinalSnapshot, wasSent: req.WasSent, guards: req.Guards,
 	})
 }
 

@@ -237,10 +237,10 @@ func TestAPartialUpdateIsRolledBackFromTheSecretsThatItWasSent(t *testing.T) {
 		if len(calls) != 2 || h.Result != runlog.ResultFailed {
 			t.Fatalf("%d updates: %s", len(calls), w.story(h.RunID))
 		}
-		if undo := calls[1]; undo.previous["DisplayName"] != "is "+next || undo.properties["DisplayName"] != "is "+next {
+		if undo := calls[1]; undo.previous["DisplayName"] != "is "+next || undo.properties["DisplayName"] != "is "+firstPassword {
 			t.Errorf("it is taken back from %v to %v", undo.previous, undo.properties)
 		}
-		w.has("A", "DisplayName", "is "+next)
+		w.has("A", "DisplayName", "is "+firstPassword)
 		concealed(w)
 	}
 }

@@ -122,7 +122,7 @@ func TestANoEchoValueIsSentAndNotKept(t *testing.T) {
 	w.has("A", "DisplayName", "is "+firstPassword)
 	concealed(w)
 	sidecar, _, err := w.states.LoadSidecar(t.Context(), "App", region)
-	if err != nil || len(sidecar.Next.Masked) != 1 || sidecar.Next.Masked["A.DisplayName"] == "" || sidecar.Next.NoEcho["Password"] == "" {
+	if err != nil || len(sidecar.Next.Masked) != 2 || sidecar.Next.Masked["A.DisplayName"] == "" || sidecar.Next.NoEcho["Password"] == "" {
 		t.Errorf("the sidecar has %+v, %v", sidecar.Next, err)
 	}
 	for _, c := range []struct {
@@ -174,6 +174,7 @@ func TestAKeptValueIsNotNeededWhereNothingIsWritten(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w := secretWorld(t)
 			w.deployWith(hidden(object{"DisplayName": withPassword()}, object{"DisplayName": "b"}), password(firstPassword))
+			w.dropSealedValues()
 			w.editUnderSidecar(func(rec *state.Record) { rec.Resources["A"].ProvisionedBy = string(c.route) })
 			w.cloud.forget()
 			h := w.deployWith(c.template, nil)
@@ -252,7 +253,10 @@ func TestARollbackRestoresWhatHoldsANoEchoValue(t *testing.T) {
 	w.has("A", "DisplayName", "is "+firstPassword)
 	equal(t, "1", w.cloud.live[w.record("App").Resources["A"].PhysicalID].Properties["SignatureVersion"], "A has the version %v")
 	concealed(w)
-	// A value that the run has changed is not known any more: the new one stays, and is known to be another one.
+	w.failed(w.deployWith(bad(object{"DisplayName": withPassword(), "SignatureVersion": "1"}), password(secondPassword)))
+	w.has("A", "DisplayName", "is "+firstPassword)
+	// If a value that the run has changed is not sealed, the new one stays, and is known to be another one.
+	w.dropSealedValues()
 	w.deployWith(bad(object{"DisplayName": withPassword(), "SignatureVersion": "2"}), password(secondPassword))
 	w.has("A", "DisplayName", "is "+secondPassword)
 	if calls := w.cloud.steps("update A"); calls[len(calls)-1].previous["DisplayName"] != "is "+secondPassword {
@@ -358,6 +362,7 @@ func TestAnErrorDoesNotQuoteASecretThatTheRunDoesNotHave(t *testing.T) {
 	for readable, want := range map[bool]string{true: "rejected with ***", false: "withheld"} {
 		w := secretWorld(t)
 		w.succeeded(w.deployWith(hidden(object{"DisplayName": ref("Password")}, object{}), password(firstPassword)))
+		w.dropSealedValues()
 		w.cloud.script("update A", script{fails: func(int) *provider.Error {
 			return &provider.Error{Kind: provider.KindInvalid, Message: "rejected with " + firstPassword}
 		}})
@@ -390,6 +395,9 @@ func TestASecretIsSentAgainAfterItsUpdateHasFailed(t *testing.T) {
 		for _, next := range []string{firstPassword, secondPassword} {
 			w := secretWorld(t)
 			w.succeeded(w.deployWith(template, password(firstPassword)))
+			if !noRollback {
+				w.dropSealedValues() // The rollback would restore the value.
+			}
 			w.cloud.script("update A", script{fails: failsFirst()})
 			w.failed(w.deployWith(template, password(secondPassword), func(r *request.Request) { r.Options.NoRollback = noRollback }))
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -105,5 +106,10 @@ func TestAWriteOnlySecretOfARegisteredTypeIsNeededForEveryUpdate(t *testing.T) {
 	}
 	w.succeeded(w.deployWith(at(1), password(firstPassword)))
 	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["M"].ProvisionedBy = string(provider.RouteCloudControl) })
+	w.succeeded(w.deployWith(at(3), nil))
+	same(w, "the key", any(firstPassword), lastCall(w, "update M").properties["ApiKey"])
+
+	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["M"].ProvisionedBy = string(provider.RouteCloudControl) })
+	w.editSidecar(func(c *state.Sidecar) { delete(c.Next.Masked, "M."+plan.SealedValues) })
 	w.failed(w.deployWith(at(2), nil), warns("M", "AWS never gives it back"))
 }

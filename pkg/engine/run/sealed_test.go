@@ -63,13 +63,11 @@ func TestARollbackReturnsToTheSealedAttributesOfTheOldResource(t *testing.T) {
 		w.succeeded(w.deploy(generated("1", nil)))
 		w.cloud.script("update C", script{id: "C-new"})
 		w.failed(w.deploy(generated("2", object{"Bad": failingAfter("A")}), func(o *request.Options) { o.NoRollback = later }))
-		want := calls("create B")
 		if later {
 			w.succeeded(w.rollback())
-			want = calls("update A", "create B") // the journal has no template to resolve
 		}
 		w.cloud.forget()
-		w.succeeded(w.deploy(generated("1", object{"B": showing(att("C", "Password"))})), want)
+		w.succeeded(w.deploy(generated("1", object{"B": showing(att("C", "Password"))})), calls("create B"))
 		w.has("A", "DisplayName", firstPassword)
 		w.has("B", "DisplayName", firstPassword)
 		concealed(w)

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -176,7 +177,7 @@ func TestADeleteThatIsAddressedByAPlaceholderFails(t *testing.T) {
 	}
 }
 
-func TestAnUpdateWarnsIfItRemovesSomethingByAPlaceholder(t *testing.T) {
+func TestADeployIsPartialIfItRemovesSomethingByAPlaceholder(t *testing.T) {
 	w, source := valuesWorld(t)
 	w.succeeded(w.deploy(named(dbReference)))
 	addressByName(w)
@@ -184,9 +185,9 @@ func TestAnUpdateWarnsIfItRemovesSomethingByAPlaceholder(t *testing.T) {
 	source.fails = secret.ErrDenied
 	h := w.deploy(named("literal"))
 
-	w.succeeded(h)
-	if reason := w.op(h.RunID, "A").Reason; !strings.Contains(reason, "Remove by hand") {
-		t.Errorf("the update's warning is %q", reason)
+	same(w, "the result", runlog.ResultPartial, h.Result)
+	if !mentions(h, "Remove by hand") {
+		t.Errorf("the deploy gives no advice: %s", w.story(h.RunID))
 	}
 }
 
@@ -201,13 +202,14 @@ func TestARollbackDeletesANewResourceByItsNoEchoValue(t *testing.T) {
 	concealed(w)
 }
 
-func TestAReplacedResourceIsDeletedByItsUnchangedNoEchoValue(t *testing.T) {
+func TestAReplacedResourceIsDeletedByItsUnchangedNoEchoValueIfNoneIsSealed(t *testing.T) {
 	for next, want := range map[string]string{firstPassword: firstPassword, secondPassword: secret.Mask} {
 		w := secretWorld(t)
 		at := func(name string) object {
 			return hidden(object{"DisplayName": ref("Password"), "TopicName": name}, nil)
 		}
 		w.succeeded(w.deployWith(at("first"), password(firstPassword)))
+		w.dropSealedValues()
 
 		w.succeeded(w.deployWith(at("second"), password(next)))
 

@@ -67,10 +67,7 @@ func TestCredentialsReachTheirReadersButNotTheState(t *testing.T) {
 	}
 	deploy("Active", 1, "one")
 	deploy("Inactive", 1, "one")
-	h := deployWith(t, p, credentialsApp(t, "Inactive", 1, "two"), request.Options{})
-	if reported := describeRun(t, p, h); h.Result == runlog.ResultSucceeded || !strings.Contains(reported, "Key.SecretAccessKey is needed") {
-		t.Errorf("a reader is changed without the secret: %s", reported)
-	}
+	deploy("Inactive", 1, "two") // The readers are sent their sealed values.
 	deploy("Active", 2, "two")
 	deploy("Active", 3, "two")
 }

@@ -36,6 +36,9 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 			if len(on) == 0 {
 				return "", Invalid("a policy needs a " + p.What)
 			}
+			if err := p.checkTargets(ctx, c, on); err != nil {
+				return "", err
+			}
 			id := strings.Join(on, ",")
 			if p.FirstOnly {
 				id = on[0]
@@ -53,6 +56,8 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 				}
 				if c.Previous == nil {
 					on = on[1:] // Skip the first target, because Create has already set its policy.
+				} else if err := p.checkTargets(ctx, c, Without(on, before)); err != nil {
+					return err
 				}
 				if err := p.put(ctx, c, on); err != nil {
 					return err
@@ -72,6 +77,39 @@ func (p PolicyOn[C]) on(c *Call[C], recorded any) []string {
 		return on
 	}
 	return strings.Split(c.PhysicalID, ",")
+}
+
+// checkTargets fails if one of the new targets has a policy that is not this resource's. It precedes the first write. A policy with the
+// desired or the previous document counts as its own, because an earlier attempt may have set it, or a secret may hide the previous target.
+func (p PolicyOn[C]) checkTargets(ctx context.Context, c *Call[C], targets []string) error {
+	const checked = "targets checked"
+	if !c.Guards.Targets || c.Noted(checked) != "" {
+		return nil
+	}
+
+	// Get must recognize a default policy, whichever document the template has.
+	reading := *c
+	reading.Properties, reading.Previous = nil, nil
+	for _, target := range targets {
+		policy, err := p.Get(ctx, &reading, target)
+		if err != nil {
+			return err
+		}
+
+		live := ParseDocument(policy)
+		isOwn := func(of map[string]any) bool {
+			return Same(c.Type, "PolicyDocument", live, Parsed(of["PolicyDocument"]))
+		}
+		if live != nil && !isOwn(c.Properties) && !isOwn(c.Previous) {
+			return &provider.Error{
+				Kind: provider.KindFailed, Code: provider.CodeForeignPolicy, NoEffect: true,
+				Message: "a " + p.What + " in " + p.Property + " already has another policy, which this one would overwrite. " +
+					"Add the statements to that policy where it is managed, or remove it and deploy again",
+			}
+		}
+	}
+	c.Note(checked, "yes")
+	return nil
 }
 
 func (p PolicyOn[C]) put(ctx context.Context, c *Call[C], on []string) error {

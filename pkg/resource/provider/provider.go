@@ -49,6 +49,10 @@ type Request struct {
 	Properties map[string]any
 	// Previous holds the properties that were last sent for the resource, as recorded in the state. An update compares them with Properties.
 	Previous map[string]any
+	// WasSent is set if Previous has a placeholder for a secret whose value is unknown.
+	WasSent WasSent
+	// Guards are the checks that the provider makes before it writes.
+	Guards Guards
 	// Attributes are the resource's attributes as recorded in the state. They are set only for Update, Delete and Read.
 	Attributes map[string]any
 

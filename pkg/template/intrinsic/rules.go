@@ -26,6 +26,17 @@ func ValueOfFact(parameter, attribute string) string {
 //
 // facts has the values for Fn::ValueOf and Fn::ValueOfAll, keyed by ValueOfFact. A missing value is an error.
 func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, facts ...map[string]any) diag.Diagnostics {
+	ds, _ := checkRules(t, params, pseudo, facts)
+	return ds
+}
+
+// UndecidedRules returns the names of the rules that CheckRules passes only because they depend on an Unknown.
+func UndecidedRules(t *template.Template, params map[string]any, pseudo Pseudo, facts ...map[string]any) []string {
+	_, undecided := checkRules(t, params, pseudo, facts)
+	return undecided
+}
+
+func checkRules(t *template.Template, params map[string]any, pseudo Pseudo, facts []map[string]any) (ds diag.Diagnostics, undecided []string) {
 	known := map[string]any{}
 	for _, f := range facts {
 		maps.Copy(known, f)
@@ -33,7 +44,6 @@ func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, fact
 	if pseudo.Simulated {
 		params = withMadeUpUnknown(params)
 	}
-	var ds diag.Diagnostics
 	scope := &Scope{Template: t, Parameters: params, Pseudo: pseudo}
 	work := new(budget.Work)
 	for _, name := range slices.Sorted(maps.Keys(t.Rules)) {
@@ -44,13 +54,15 @@ func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, fact
 		e := newConditions(t, scope, work).e
 		e.place = inRules
 		e.facts = known
-		e.checkRule(name, rule)
+		if !e.checkRule(name, rule) {
+			undecided = append(undecided, name)
+		}
 		ds = append(ds, e.diags...)
 		if e.stopped {
 			break
 		}
 	}
-	return ds
+	return ds, undecided
 }
 
 func unboundSSM(t *template.Template, rule map[string]any, params map[string]any) bool {
@@ -65,22 +77,27 @@ func unboundSSM(t *template.Template, rule map[string]any, params map[string]any
 	return found
 }
 
-func (e *evaluation) checkRule(name string, rule map[string]any) {
+// checkRule reports whether it could decide the rule.
+func (e *evaluation) checkRule(name string, rule map[string]any) (decided bool) {
 	path := "Rules." + name
 	if cond, ok := rule["RuleCondition"]; ok {
-		if applies, _ := e.boolean(cond, child(path, "RuleCondition")).(bool); !applies {
-			return
+		if applies, known := e.boolean(cond, child(path, "RuleCondition")).(bool); !applies {
+			return known
 		}
 	}
+	decided = true
 	assertions, _ := rule["Assertions"].([]any)
 	for i, a := range assertions {
 		m, _ := a.(map[string]any)
 		at := item(child(path, "Assertions"), i)
-		if holds, ok := e.boolean(m["Assert"], child(at, "Assert")).(bool); ok && !holds {
+		holds, known := e.boolean(m["Assert"], child(at, "Assert")).(bool)
+		decided = decided && known
+		if known && !holds {
 			description, _ := m["AssertDescription"].(string)
 			e.failWith("rule_violated", at, "the rule "+name+" is not satisfied", description)
 		}
 	}
+	return decided
 }
 
 // texts evaluates a list of strings.

@@ -353,7 +353,7 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 		BalancedName: in.BalancedName, TwoPartName: in.TwoPartName, Yielding: in.Yielding,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
 		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Signals: in.Signals,
-		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview,
+		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview, Guards: in.Guards,
 	}
 	if len(in.Before) == 0 {
 		return req, nil, nil

@@ -153,7 +153,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	op.PhysicalID = after.PhysicalID
 	op.After = raw
 	if input.Secrets != nil {
-		op.Masked = input.Secrets.Masked
+		op.Masked = input.Secrets.ForSidecar()
 	}
 	if input.RestoresByVersion() && p.Warning != "" { // The secret may have kept its new value, so the next deploy must write one.
 		op.Masked = maps.Clone(op.Masked)

@@ -259,6 +259,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	file.Parameters = c.facts.Given
 	file.StackTags = c.stack.Tags
 	file.Masked = ws.Masked
+	file.RebuiltIndexes = rebuiltIndexes(c.result.Changes)
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
 	unused := leftoverChanges(c.pending, ws.Persisted, c.result.Changes)
 	c.retainKeys(c.result.Changes, unused)

@@ -43,6 +43,8 @@ type File struct {
 	Attributes   map[string][]string `json:"attributes,omitempty"`
 	// Masked has the digests of the values that are redacted in the state before this run. See state.Generation.Masked.
 	Masked map[string]string `json:"masked,omitempty"`
+	// RebuiltIndexes has the indexes that the plan shows as rebuilt, by the logical ID of their table.
+	RebuiltIndexes map[string][]string `json:"rebuiltIndexes,omitempty"`
 	// Assets lists the assets of each resource of a deploy, in the form that the working state keeps them.
 	Assets map[string][]string `json:"assets,omitempty"`
 	// CDKStorage is true if the stack keeps the asset storage of cdk bootstrap after this deploy.

@@ -37,6 +37,11 @@ func (c *comparison) findNeeds(ctx context.Context) error {
 	}
 	for _, change := range changes {
 		marks := c.result.Secrets[change.LogicalID]
+		if change.Action == diff.ActionUpdate {
+			if err := c.places.OpenKept(ctx, change.LogicalID, marks, c.working.Record.Resources[change.LogicalID]); err != nil {
+				return err
+			}
+		}
 		if !change.Speculative || change.Action != diff.ActionUpdate || followsReplacement(change, changes) {
 			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, c.entryAsWritten(change))...)
 			continue
@@ -159,4 +164,15 @@ func (s *secretTracer) forceRun(p *Stack, why string) {
 			}
 		}
 	}
+}
+
+// rebuiltIndexes returns File.RebuiltIndexes.
+func rebuiltIndexes(changes []diff.Change) map[string][]string {
+	rebuilt := map[string][]string{}
+	for _, c := range changes {
+		if len(c.RebuiltIndexes) > 0 {
+			rebuilt[c.LogicalID] = append(rebuilt[c.LogicalID], c.RebuiltIndexes...)
+		}
+	}
+	return rebuilt
 }

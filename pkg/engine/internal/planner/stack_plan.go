@@ -222,7 +222,10 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	if of == nil {
 		of = []string{cmp.Or(passed.Of, passed.Deployment)}
 	}
-	replay, etag, problems, err := c.Journal.Replay(ctx, c.req.Options, c.stack.State(), ws, types, of)
+	restorable := func(was *state.Resource, earlier plan.Secrets) (bool, error) {
+		return c.Sealing.Restorable(ctx, c.stack.StackRef, was, earlier)
+	}
+	replay, etag, problems, err := c.Journal.Replay(ctx, c.req.Options, c.stack.State(), ws, types, of, restorable)
 	if err != nil {
 		return err
 	}
@@ -247,6 +250,7 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 		p.View.Changes = ws.ShowRevertedReuses(types, p.View.Changes, p.file.Reverted)
 	}
 	p.withResends(resends, func(id string) string { return ws.Record.Resources[id].ResourceType })
+	p.file.RebuiltIndexes = rebuiltIndexes(p.View.Changes)
 	p.recreated = recreatedByReplay(replay)
 	p.View.Replay = replay.Entries
 	p.showEmptying(workingstate.StartingEntries(replay, ws))

@@ -213,7 +213,9 @@ func (r *refactoring) claim(ctx context.Context, d *draft.Stack, want *draft.Res
 			delete(want.Digests, jsonvalue.Path(m.Path).Key())
 		}
 	}
-	return &moved, nil
+	values, err := d.Places.MovedValues(ctx, from.stack.StackRef, workingstate.SecretsIn(from.stack.Working.Masked, from.id), want.Digests)
+	maps.Copy(want.Digests, values)
+	return &moved, err
 }
 
 // carryAttributes moves the digests of a resource's secret attributes with it. The resources that read such an attribute are drafted

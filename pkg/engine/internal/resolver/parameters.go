@@ -222,7 +222,11 @@ func (p *parameters) bind(ctx context.Context, f *FactSet, ssm map[string]any) (
 	if diags = append(diags, more...); diags.HasErrors() {
 		return diags, nil
 	}
-	return append(diags, intrinsic.CheckRules(p.t, f.values(), f.Pseudo, attributes)...), nil
+	if diags = append(diags, intrinsic.CheckRules(p.t, f.values(), f.Pseudo, attributes)...); diags.HasErrors() {
+		return diags, nil
+	}
+	more, err = p.checkKeptRules(ctx, f, attributes)
+	return append(diags, more...), err
 }
 
 // digests computes the keyed digests of the NoEcho values.

@@ -93,6 +93,10 @@ type OperationInput struct {
 	Overwrites bool    `json:"overwrites,omitempty"`
 	// Secrets says which of the properties are secret.
 	Secrets *OperationSecrets `json:"secrets,omitempty"`
+	// Stored is what the sidecar has about the secrets of Before.
+	Stored plan.Secrets `json:"stored,omitempty"`
+	// Guards is passed on in provider.Request.
+	Guards provider.Guards `json:"guards,omitzero"`
 	// Mask is the vault entry ID of the values of the run's NoEcho parameters. They are redacted from every response.
 	Mask string `json:"mask,omitempty"`
 	// The following fields become part of the resource's entry in the state.
@@ -170,7 +174,7 @@ type OperationInput struct {
 	Repeats bool `json:"-"`
 	// Substituted is set by the executor for a rollback to live values, and for a revert.
 	Substituted *Substitution `json:"-"`
-	// Sources are the hidden attributes that secret properties are built from. A service may quote one of them on its own.
+	// Sources are the hidden values that secret properties are built from. A service may quote one of them on its own.
 	Sources []any `json:"-"`
 }
 
@@ -221,8 +225,13 @@ func (in *OperationInput) RestoreUndone(u plan.Undone) error {
 	in.Restore(u.Before)
 	in.RestoreLive(u.Before, u.Overwritten)
 	in.Attempted = u.Attempted
+	return nil
+}
 
-	needed := u.Before
+// CheckRestored returns an error if an operation that reverts an entry of the rollback journal would send "***" in place of a secret.
+func (in OperationInput) CheckRestored(u plan.Undone) error {
+	needed := new(*u.Before)
+	needed.Properties = in.Properties
 	if in.RestoresByVersion() {
 		needed = restore.WithoutVersionedValue(needed)
 	}
@@ -298,6 +307,27 @@ type OperationSecrets struct {
 	Masked map[string]string `json:"masked,omitempty"`
 	// Same lists the paths whose secret values are unchanged. The provider sees no change there.
 	Same []jsonvalue.Path `json:"same,omitempty"`
+	// Sealed has the encrypted values for the sidecar, or is "". Values has them by path until the input is sealed.
+	Sealed string                `json:"sealed,omitempty"`
+	Values map[string]PlaceValue `json:"-"`
+}
+
+// PlaceValue is the value of a secret property in clear text. It must only be stored encrypted.
+type PlaceValue struct {
+	// Digest is the digest that the property had with this value.
+	Digest string `json:"digest"`
+	Value  any    `json:"value"`
+	// Sources are the secrets that the value is built from. A service may quote one of them on its own.
+	Sources []any `json:"sources,omitempty"`
+}
+
+// ForSidecar returns what the sidecar stores once the operation is done.
+func (s *OperationSecrets) ForSidecar() plan.Secrets {
+	stored := maps.Clone(s.Masked)
+	if s.Sealed != "" {
+		stored[plan.SealedValues] = s.Sealed
+	}
+	return stored
 }
 
 // Changed returns the entries of Masked whose values the operation changes. s may be nil.

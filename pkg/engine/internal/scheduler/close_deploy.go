@@ -167,6 +167,8 @@ func (d *finishedDeploy) recordUses() error {
 		ws.DropReplacedSecrets()
 		ws.DropReuses()
 		releaseImports(ws, d.file, d.ops)
+	} else if ws.JournalETag == "" && len(d.ops) > 0 {
+		ws.DropSecretsOfOtherRuns(d.header.RunID)
 	}
 	if !maps.EqualFunc(ws.Sidecar.InUse, d.file.InUse, slices.Equal) {
 		ws.Sidecar.InUse = d.file.InUse

@@ -118,6 +118,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 			return in, fmt.Errorf("encoding the state of %s: %w", planned.LogicalID, err)
 		}
 		in.Before = raw
+		in.Stored = s.working.SecretsOf(planned.LogicalID, before)
 		in.Dispose = (planned.Action == plan.ActionDelete || planned.DeleteFirst) && s.working.Group.Disposable(stackgroup.KeyOf(before))
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
@@ -153,6 +154,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		if err := s.resendInRollback(ctx, planned, &in, before); err != nil {
 			return in, err
 		}
+		in.Guards = s.guards(in, before)
 		return in, s.setRollbackPolicy(ctx, &in, before)
 	}
 	res := s.tmpl.Resources[planned.LogicalID]
@@ -228,6 +230,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		return in, err
 	}
 	s.addLive(&in, before)
+	in.Guards = s.guards(in, before)
 	if in.Operation.Action == plan.ActionCreate {
 		var gone *state.Resource
 		if in.Resend.Gone {

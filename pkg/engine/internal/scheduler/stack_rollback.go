@@ -86,7 +86,7 @@ func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in
 		if s.File.Of != "" {
 			return s.nestedUndoInput(ctx, entry, in)
 		}
-		return in.RestoreUndone(entry)
+		return s.replayInput(ctx, entry, in)
 	}
 	undone := s.Ops[planned.Undoes]
 	was, err := workingstate.DecodeResource(undone.Before)
@@ -99,9 +99,6 @@ func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in
 	in.Restore(was)
 	in.RestoreLive(was, undone.Overwritten)
 	in.Former = undone.Former
-	if err := s.restoreSecrets(ctx, undone, in); err != nil {
-		return err
-	}
 	if runstore.MayHaveUpdated(undone) {
 		if attempted, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID); err == nil {
 			in.Attempted = attempted.Properties
@@ -109,7 +106,7 @@ func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in
 			return err
 		}
 	}
-	return nil
+	return s.restoreSecrets(ctx, undone, in)
 }
 
 // createdAnother reports whether an operation rolls back a create or replacement whose result is not the resource in the state. Another

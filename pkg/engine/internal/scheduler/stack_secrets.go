@@ -32,6 +32,9 @@ func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *ru
 	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
 		return err
 	}
+	if err := s.Sealing.RestoreValues(ctx, in, workingstate.SecretsIn(s.File.Masked, in.Operation.LogicalID)); err != nil {
+		return err
+	}
 	if err := secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(undone)); err != nil {
 		return err
 	}
@@ -127,7 +130,21 @@ func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *
 	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
 		return err
 	}
+	if err := s.Sealing.RestoreValues(ctx, in, workingstate.SecretsIn(s.File.Masked, entry.LogicalID)); err != nil {
+		return err
+	}
 	return secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(op))
+}
+
+// replayInput fills in the input of an operation that reverts an entry of the rollback journal, whose run has ended.
+func (s *StackTurn) replayInput(ctx context.Context, entry plan.Undone, in *runstore.OperationInput) error {
+	if err := in.RestoreUndone(entry); err != nil {
+		return err
+	}
+	if err := s.Sealing.RestoreValues(ctx, in, entry.Secrets); err != nil {
+		return err
+	}
+	return in.CheckRestored(entry)
 }
 
 // opsWithSecrets returns the operations whose responses had secret attributes.

@@ -19,20 +19,22 @@
 //  1. Submission. Before a request and its template are stored, [SealParameters] and [SealDefaults] move the NoEcho values into the
 //     vault. The request has only their vault entry IDs.
 //  2. Planning. Package resolver reads the values into memory and computes their digests ([NoEcho]). [Places] compares the digest of
-//     each place with the one in the sidecar to find out what has changed. If a change must write a kept secret, [Places.Missing]
-//     rejects the plan and names the secret.
+//     each place with the one in the sidecar to find out what has changed. If a change must write a kept secret that is not sealed
+//     at its place ([Places.OpenKept]), [Places.Missing] rejects the plan and names the secret.
 //  3. Scheduling. When an operation is ready, [Places.Conceal] marks the secret values in its properties, and [Vault.Seal] replaces them
 //     with vault references. The wave's input can then be stored.
 //  4. Execution. [Vault.Reveal] puts the values into the provider's request, and wraps the provider so that its responses and errors
 //     are redacted. [RedactQuoted] also removes ordinary property values from the errors that all callers of a control plane can read.
 //  5. Results. [Vault.ConcealAttributes] moves the secret attributes of a response into the vault, and [Places.RevealAttributes] reads
 //     them back for later operations. The state gets "***" for each place and secret attribute, and the sidecar gets its digest.
-//     The sidecar also gets the attributes of a custom resource, encrypted. [Places.OpenSealed] reads them in later runs.
+//     The sidecar also gets the values of the places and the attributes of a custom resource, encrypted. Later runs use the values as the
+//     previous properties of an update or a delete, and redact them. [Places.OpenSealed] reads the attributes.
 //  6. Other stacks. [Relay] passes secret outputs through the vault to the other stacks of the deployment.
-//  7. Rollback. [RestoreForRollback] reuses the values that the forward operation was sent. An earlier value can't be restored,
-//     except from sealed attributes ([Places.RestoreAttributes]) and from the versions of a Secrets Manager secret.
+//  7. Rollback. [Vault.RestoreValues] sends the sealed values from before the run. For a place without one, [RestoreForRollback] reuses
+//     what the forward operation was sent, and [Places.RestoreAttributes] uses the sealed attributes. A Secrets Manager secret returns to
+//     its earlier version.
 //  8. The end. When the root run ends, the engine purges its vault and calls [Resolvers.Forget]. Only "***", the digests and the
-//     sealed attributes remain.
+//     sealed values and attributes remain.
 //  9. Later reads. Commands such as drift have no vault entry, so a [Redactor] redacts a live resource at the positions where its state
 //     has secrets.
 //
@@ -52,6 +54,7 @@
 //   - places_plaintext.go: the conversion of a state that has secret attributes in clear text.
 //   - redact_kept.go, redact_handler.go: errors that may quote a secret of an earlier deploy.
 //   - sealed.go: the encrypted attributes in the sidecar.
+//   - values*.go: the encrypted values of the places in the sidecar, and the search for an unknown value by its digest.
 //   - relay.go: secret outputs between stacks.
 //   - references*.go, resolvers.go: dynamic references, their previous values and their caches.
 //   - placeholders.go: deletes and removals whose previous values stay unknown.

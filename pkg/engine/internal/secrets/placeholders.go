@@ -7,7 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -55,13 +54,15 @@ func (g placeholderGuard) Poll(ctx context.Context, req provider.Request, h prov
 // step is one call of a provider.
 type step func(context.Context, provider.Request) (provider.Progress, error)
 
-// write makes a step of a create or an update. It warns if the step has tried to remove something by a placeholder.
+// write makes a step of a create or an update. It reports if the step has tried to remove something by a placeholder.
 func (g placeholderGuard) write(ctx context.Context, req provider.Request, call step) (provider.Progress, error) {
 	watched, placeholders := workingstate.WatchPlaceholders(ctx, req.Previous)
 	progress, err := call(watched, req)
 	if placeholders.Found() {
-		progress.Warning = texts.JoinNonEmpty("; ", progress.Warning,
-			"a value that the update has replaced or removed was a secret which this run does not have. Remove by hand what that value has named")
+		progress.NotInForce = progress.NotInForce.And(&provider.NotInForce{
+			Reason: "a value that the update has replaced or removed was a secret which this run does not have",
+			Next:   "Remove by hand what that value has named.",
+		})
 	}
 
 	// The state keeps the template's spelling of the values that the provider has not changed.

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -40,6 +39,8 @@ type Places struct {
 	opened map[string]map[string]any
 	// unopened lists the resources whose attributes OpenSealed could not decrypt for lack of the key.
 	unopened []string
+	// keptValues has the values that OpenKept has decrypted, by PlaceKey.
+	keptValues values
 	// uncompared has the places that Unchanged could not compare for lack of the key, by PlaceKey.
 	uncompared map[string]bool
 }
@@ -114,15 +115,20 @@ func known(leaf any) bool {
 // It returns the properties for the comparison with the state, in which each unchanged place has its stored value. It fails if a place has
 // changed and needs a secret that the run does not have.
 func (pl *Places) Conceal(ctx context.Context, in *runstore.OperationInput, properties map[string]any, marks []intrinsic.Mark, before *state.Resource, resolve func(v any, path string) (any, error)) (compared map[string]any, err error) {
+	id := in.Operation.LogicalID
+	if err := pl.OpenKept(ctx, id, marks, before); err != nil {
+		return nil, err
+	}
+
 	in.Properties = properties
 	compared = properties
-	secrets := &runstore.OperationSecrets{Masked: map[string]string{}}
+	secrets := &runstore.OperationSecrets{Masked: map[string]string{}, Values: values{}}
 	for _, m := range marks {
 		value, there := jsonvalue.At(properties, m.Path)
 		if m.Past || !there {
 			continue
 		}
-		recorded, same, err := pl.Unchanged(ctx, in.Operation.LogicalID, m, before)
+		recorded, same, err := pl.Unchanged(ctx, id, m, before)
 		if err != nil {
 			return nil, err
 		}
@@ -130,39 +136,32 @@ func (pl *Places) Conceal(ctx context.Context, in *runstore.OperationInput, prop
 			compared = jsonvalue.ReplaceIn(compared, m.Path, recorded)
 			secrets.Same = append(secrets.Same, m.Path)
 		}
-		if !slices.ContainsFunc(m.Secrets, pl.keeps) {
-			in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
-			if err := pl.sources(in, m, resolve); err != nil {
-				return nil, err
-			}
-		} else if same {
-			in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, recorded)
-		} else {
-			return nil, pl.Missing(outdated(in.Operation.LogicalID, m)...)
-		}
-		if secrets.Masked[jsonvalue.Path(m.Path).Key()], err = pl.Digest(ctx, in.Operation.LogicalID, m); err != nil {
+
+		key := jsonvalue.Path(m.Path).Key()
+		if secrets.Masked[key], err = pl.Digest(ctx, id, m); err != nil {
 			return nil, err
 		}
+
+		v, isSealed := pl.keptValues[PlaceKey(id, m.Path)]
+		switch {
+		case !slices.ContainsFunc(m.Secrets, pl.keeps):
+			if v, err = pl.valueOf(m, value, resolve); err != nil {
+				return nil, err
+			}
+		case !same:
+			return nil, pl.Missing(outdated(id, m)...)
+		case !isSealed:
+			in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, recorded)
+			continue
+		}
+		send(in, m.Path, v)
+		v.Digest = secrets.Masked[key]
+		secrets.Values[key] = v
 	}
 	if len(secrets.Masked) > 0 {
 		in.Secrets = secrets
 	}
 	return compared, nil
-}
-
-// sources adds the secret attributes that a place derives from to in, because a service may quote them too.
-func (pl *Places) sources(in *runstore.OperationInput, m intrinsic.Mark, resolve func(v any, path string) (any, error)) error {
-	for _, name := range m.Secrets {
-		if !pl.isAttribute(name) {
-			continue
-		}
-		source, err := resolve(map[string]any{"Fn::GetAtt": name}, "Properties")
-		if err != nil {
-			return err
-		}
-		in.Sources = append(in.Sources, secret.Hide(source, known))
-	}
-	return nil
 }
 
 func (pl *Places) hasSecrets() bool {

@@ -25,6 +25,10 @@ func (pl *Places) Needs(c diff.Change, marks []intrinsic.Mark, before *state.Res
 	}
 	var needs []Need
 	for _, m := range marks {
+		// A replacement needs the secret itself, because it may delete the old resource and its sealed values first.
+		if _, isSealed := pl.keptValues[PlaceKey(c.LogicalID, m.Path)]; isSealed && c.Action == diff.ActionUpdate {
+			continue
+		}
 		for _, name := range m.Secrets {
 			if reason := pl.mustWrite(c, before, m.Path); reason != "" {
 				needs = append(needs, Need{Secret: name, LogicalID: c.LogicalID, Why: strings.Join(m.Path, ".") + " has to be written: " + reason})

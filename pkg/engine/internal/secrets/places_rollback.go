@@ -14,14 +14,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
-// RestoreForRollback fills in the secrets of a rollback operation, whose properties come from the state and so have "***". It uses the
-// values that the forward operation was sent. If the run has changed a secret, the earlier value is not stored anywhere and can't be
-// restored, unless AWS keeps it as a version. old has the sidecar's digests from before the run.
+// RestoreForRollback fills in the secrets of a rollback operation, whose properties come from the state and so have "***". It is for
+// the places that Vault.RestoreValues has left, and uses the values that the forward operation was sent. If the run has changed such a secret,
+// it can't be restored, unless AWS keeps it as a version.
+// old has the sidecar's digests from before the run.
 func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationInput, old map[string]string, succeeded bool) error {
 	before := digestsBefore(in, forward, old)
 	for _, text := range slices.Sorted(maps.Keys(before)) {
 		path := secret.ParsePath(text)
-		if _, there := jsonvalue.At(in.Properties, path); !there {
+		value, there := jsonvalue.At(in.Properties, path)
+		isRestored := jsonvalue.Any(value, func(leaf any) bool {
+			_, hidden := leaf.(secret.Hidden)
+			return hidden
+		})
+		if !there || isRestored {
 			continue
 		}
 		sent, ok := jsonvalue.At(forward.Properties, path)

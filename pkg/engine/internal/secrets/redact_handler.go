@@ -14,7 +14,7 @@ import (
 )
 
 // A handler may have stored a secret of an earlier request, and may quote it when it fails. A custom resource can't be read, so its
-// message can only be redacted if the request has all of those secrets again.
+// message can only be redacted if each of those secrets is sealed, or if the request has it again.
 
 // withheldFromHandler replaces the message of a handler that can't be redacted.
 const withheldFromHandler = "the handler's message is withheld, because it may quote a secret that this run does not have; " +
@@ -45,8 +45,8 @@ func (m redactingProvider) changeProgress(ctx context.Context, req provider.Requ
 	return p
 }
 
-// allSentAgain reports whether a request is known to have each secret that its handler has received before. sent is in clear text. A delete
-// gets only placeholders, and a rollback may follow an update that has replaced a secret.
+// allSentAgain reports whether a request is known to have each unsealed secret that its handler has received. sent is in clear text. A delete
+// gets only placeholders for them, and a rollback may follow an update that has replaced a secret.
 func (e earlier) allSentAgain(ctx context.Context, sent map[string]any) bool {
 	operation := e.refs.input.Operation
 	isForwardUpdate := operation.Action == plan.ActionUpdate && !plan.RoleOf(operation.ID).Undo

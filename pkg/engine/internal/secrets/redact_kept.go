@@ -15,32 +15,61 @@ import (
 
 // earlier describes the secrets that a resource has from earlier deploys. The run may not have their values.
 type earlier struct {
-	// stored has the resource's properties in the state, or is nil if they have no secret.
+	// stored has the resource's properties in the state, without the secrets whose sealed values the run has. It is nil if no secret is left.
 	stored map[string]any
 	// masked is true if stored has "***". Otherwise its secrets are dynamic references, whose values differ only after a rotation.
 	masked bool
-	// replaced has the paths of the redacted values that an update changes or removes.
+	// replaced has the paths of the unknown values that an update changes or removes, or that a delete lacks.
 	replaced []jsonvalue.Path
 	// refs are the references of the request.
 	refs *references
 }
 
-// earlierSecrets returns the secrets of a resource that an operation updates or deletes.
-func earlierSecrets(refs *references) earlier {
+// earlierSecrets returns the secrets of a resource that an operation updates or deletes. req is in clear text.
+func earlierSecrets(refs *references, req provider.Request) earlier {
 	input := refs.input
 	updates := input.Operation.Action == plan.ActionUpdate
-	if !updates && input.Operation.Action != plan.ActionDelete || input.Nested() {
+	deletes := input.Operation.Action == plan.ActionDelete || (input.Creates() && req.Previous != nil)
+	if !(updates || deletes) || input.Nested() {
 		return earlier{}
 	}
-	stored := refs.before.Properties
+
+	stored := refs.withoutSealed(req)
+	if !hasPlaceholder(stored) {
+		return earlier{}
+	}
+
 	e := earlier{stored: stored, masked: jsonvalue.Contains(stored, secret.Mask), refs: refs}
-	if !e.masked && !secret.HasReference(stored) {
-		return earlier{}
-	}
 	if updates {
 		e.replaced = replacedSecrets(input, e.stored)
+		return e
 	}
+	EachText(req.Previous, nil, func(at jsonvalue.Path, text string) {
+		if hasPlaceholder(text) && !sentAsPlain(refs.before)[text] {
+			e.replaced = append(e.replaced, slices.Clone(at))
+		}
+	})
 	return e
+}
+
+// withoutSealed returns the stored properties without the places of which the run knows every value that the resource may have had.
+func (r *references) withoutSealed(req provider.Request) map[string]any {
+	stored := r.before.Properties
+	if plan.RoleOf(r.input.Operation.ID).Undo && r.input.Secrets != nil && r.input.Secrets.Sealed == "" {
+		return stored // The values from before the deploy are unknown.
+	}
+
+	sealed := r.sealed
+	if r.input.Attempted == nil || jsonvalue.Contains(req.Previous, secret.Mask) {
+		sealed = sealed.current(r.input.Stored) // A failed update may have left another value, which the run does not have.
+	}
+	for key, v := range sealed.fitting(stored) {
+		// The secret of a hidden reference is not sealed. A handler has never received it.
+		if r.isCustom() || !secret.HasReference(v.Value) {
+			stored = jsonvalue.ReplaceIn(stored, secret.ParsePath(key), "")
+		}
+	}
+	return stored
 }
 
 // replacedSecrets returns the paths at which stored has "***", and to which an update gives another value or none.
@@ -79,11 +108,14 @@ var aboutCaller = []provider.Kind{provider.KindAccessDenied, provider.KindPropag
 
 // changeFailure is failure for a call on an existing resource. A resource can have secrets that the run does not have, and the service may
 // quote those too. So changeFailure reads them from the resource. It withholds the message if a redacted value can't be read, or if the
-// resource does not return one that the call replaces.
+// resource does not return one that the call replaces or deletes.
 func (m redactingProvider) changeFailure(ctx context.Context, req provider.Request, cause error) error {
 	err := m.failure(cause)
 	perr, failed := errors.AsType[*provider.Error](err)
-	if !failed || m.before.stored == nil {
+	if !failed || m.before.stored == nil || perr.Code == provider.CodeOldItemUnknown || perr.Code == provider.CodeForeignPolicy {
+		return err
+	}
+	if m.before.refs.input.Creates() && req.Properties != nil { // The old resource is gone, and the call is about its replacement.
 		return err
 	}
 	if provider.IsCustom(m.before.refs.before.ResourceType) {
@@ -111,7 +143,7 @@ func (m redactingProvider) changeFailure(ctx context.Context, req provider.Reque
 // keptSecrets returns the parts of live at which stored has "***" or a dynamic reference. It returns a list whole, because a service may
 // reorder its items.
 func keptSecrets(stored, live any) (values []any) {
-	if !jsonvalue.Contains(stored, secret.Mask) && !secret.HasReference(stored) {
+	if !hasPlaceholder(stored) {
 		return nil
 	}
 	storedFields, storedObject := stored.(map[string]any)

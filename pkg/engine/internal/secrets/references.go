@@ -29,9 +29,30 @@ type references struct {
 	// named maps each secret to the reference that takes its place. masked has the hidden references and their values.
 	named  map[string]string
 	masked []any
+	// sealed has the values that the sidecar has for before, and parameters has the names of the run's NoEcho parameters.
+	sealed     values
+	parameters []string
 	// unavailable is true if a previous value is unknown because its service did not respond.
 	unavailable bool
 }
+
+// request resolves the references of a request whose vault references are open, and gives its previous properties their sealed values.
+func (r *references) request(ctx context.Context, req provider.Request) (_ provider.Request, err error) {
+	declared := req.Properties
+	if req.Properties, err = r.desired(ctx, declared); err != nil {
+		return req, err
+	}
+
+	r.opened = append(r.opened, r.sealed.leaves()...)
+	req.Previous = r.sealed.current(r.input.Stored).fitting(req.Previous).into(req.Previous)
+	req.Previous, err = r.previous(ctx, req, declared)
+	if hasPlaceholder(req.Previous) {
+		req.WasSent = r.wasSent
+	}
+	return req, err
+}
+
+func hasPlaceholder(v any) bool { return jsonvalue.Contains(v, secret.Mask) || secret.HasReference(v) }
 
 // desired returns the desired properties with their references resolved. declared has them with their vault references opened.
 func (r *references) desired(ctx context.Context, declared map[string]any) (map[string]any, error) {

@@ -37,24 +37,27 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	}
 
 	open := opener{vault: vault.Vault, root: input.Root, contents: map[string]sealed{}}
-	known, err := open.parameters(ctx, input.Mask)
+	var sealedValues values
+	parameters, err := open.parameters(ctx, input.Mask)
 	if err == nil {
 		req, err = open.request(ctx, input, req)
 	}
 	if err == nil {
 		err = vault.loadReferences(ctx)
 	}
+	if err == nil {
+		sealedValues, err = vault.openPrevious(ctx, input)
+	}
 	if err != nil {
 		return nil, req, fmt.Errorf("the secrets of %s: %w", req.LogicalID, err)
 	}
 
-	refs := &references{vault: vault, input: input, before: entryOf(input), opened: open.values(), named: map[string]string{}}
+	refs := &references{
+		vault: vault, input: input, before: entryOf(input), opened: open.values(), named: map[string]string{},
+		sealed: sealedValues, parameters: slices.Sorted(maps.Keys(parameters)),
+	}
 	if !input.Nested() {
-		declared := req.Properties
-		if req.Properties, err = refs.desired(ctx, declared); err != nil {
-			return nil, req, err
-		}
-		if req.Previous, err = refs.previous(ctx, req, declared); err != nil {
+		if req, err = refs.request(ctx, req); err != nil {
 			return nil, req, err
 		}
 	}
@@ -71,8 +74,8 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 		p = placeholderGuard{Provider: workingstate.ReadingAsSent(p, refs.before), deletes: deletes, unavailable: refs.unavailable, declared: input.Recordable()}
 	}
 
-	redactor := secret.NewRedactor(slices.Concat(known, refs.opened, refs.masked), refs.named)
-	before := earlierSecrets(refs)
+	redactor := secret.NewRedactor(slices.Concat([]any{parameters}, refs.opened, refs.masked), refs.named)
+	before := earlierSecrets(refs, req)
 	if redactor.Empty() && len(hide) == 0 && before.stored == nil {
 		return p, req, nil
 	}
@@ -198,8 +201,8 @@ func (o opener) content(ctx context.Context, entryID string) (sealed, error) {
 	return content, nil
 }
 
-// parameters returns the values of the run's NoEcho parameters.
-func (o opener) parameters(ctx context.Context, entryID string) ([]any, error) {
+// parameters returns the values of the run's NoEcho parameters, by name.
+func (o opener) parameters(ctx context.Context, entryID string) (map[string]any, error) {
 	if entryID == "" {
 		return nil, nil
 	}
@@ -207,14 +210,8 @@ func (o opener) parameters(ctx context.Context, entryID string) ([]any, error) {
 		return nil, ErrNoVault
 	}
 	var byName map[string]any
-	if err := o.vault.Get(ctx, o.root, entryID, &byName); err != nil {
-		return nil, err
-	}
-	var values []any
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		values = append(values, byName[name])
-	}
-	return values, nil
+	err := o.vault.Get(ctx, o.root, entryID, &byName)
+	return byName, err
 }
 
 // values returns all the secrets that the opener has read.

@@ -163,12 +163,13 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 		if !same {
 			continue
 		}
-		in.Properties = jsonvalue.ReplaceIn(in.Properties, m.Path, secret.Hide(value, known))
-		in.Secrets.Masked[key] = digest
-		in.Secrets.Same = slices.DeleteFunc(in.Secrets.Same, func(p jsonvalue.Path) bool { return p.Key() == key })
-		if err := pl.sources(in, m, resolver.Resolve); err != nil {
+		v, err := pl.valueOf(m, value, resolver.Resolve)
+		if err != nil {
 			return err
 		}
+		send(in, m.Path, v)
+		in.Secrets.Masked[key] = digest
+		in.Secrets.Same = slices.DeleteFunc(in.Secrets.Same, func(p jsonvalue.Path) bool { return p.Key() == key })
 	}
 	return nil
 }

@@ -1,12 +1,15 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -59,8 +62,8 @@ type sealed struct {
 	Leaves []any `json:"leaves"`
 }
 
-// Seal moves the secret.Hidden leaves of an operation's properties into one vault entry, and replaces them with vault references. The
-// input that it returns may be stored.
+// Seal moves the secret.Hidden leaves of an operation's properties into one vault entry, and replaces them with vault references. It
+// also encrypts the values for the sidecar. The input that it returns may be stored.
 func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationInput) (runstore.OperationInput, error) {
 	if in.Secrets == nil {
 		return in, nil
@@ -78,10 +81,21 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 	if len(content.Leaves) == 0 {
 		return in, nil
 	}
+
+	secrets := *in.Secrets
+	secrets.Values = nil
+	var both errgroup.Group
+	if len(in.Secrets.Values) > 0 && !in.Nested() { // The resources of a nested stack seal their own values.
+		both.Go(func() (err error) {
+			secrets.Sealed, err = vault.sealValues(ctx, in.State().StackRef, in.Secrets.Values)
+			return err
+		})
+	}
 	entryID, err := vault.Vault.Put(ctx, root, content)
-	if err != nil {
+	if err = cmp.Or(err, both.Wait()); err != nil {
 		return in, fmt.Errorf("concealing the properties of %s: %w", in.Operation.LogicalID, err)
 	}
+
 	n := 0
 	in.Properties = secret.Leaves(in.Properties, func(leaf any) any {
 		if _, hidden := leaf.(secret.Hidden); !hidden {
@@ -90,7 +104,6 @@ func (vault Vault) Seal(ctx context.Context, root string, in runstore.OperationI
 		n++
 		return secret.Handle(entryID, n-1)
 	}).(map[string]any)
-	secrets := *in.Secrets
 	secrets.EntryID = entryID
 	in.Secrets = &secrets
 	in.Sources = nil

@@ -27,6 +27,10 @@ const ReasonUnchanged = "nothing to change"
 // again is true if the result has been applied before, so that a different entry can't be this run's. foreign is true if another tool has
 // written the state since this run last did.
 func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[string]runlog.Op, again, foreign bool) error {
+	if !again && !runstore.Unchanged(op) {
+		ws.keepEarlierSecrets(op)
+	}
+
 	switch {
 	case op.Status == runlog.OpFailed && op.Unfinished && !retry.Due(op):
 		ws.Urgent = true

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -65,9 +66,9 @@ const digestIDSeparator = " for "
 
 // renamed returns what the sidecar stores for a digest after its resource was renamed. The digests of its properties, and those of the
 // properties that read its attributes, include the logical ID. They can't be recomputed without the template, so the old ID is appended.
-// The path "@" has encrypted attributes and no digest.
+// The path "@" and plan.SealedValues have encrypted values and no digest.
 func renamed(path, digest, from string) string {
-	if digest == "" || path == "@" || strings.Contains(digest, digestIDSeparator) {
+	if digest == "" || path == "@" || path == plan.SealedValues || strings.Contains(digest, digestIDSeparator) {
 		return digest
 	}
 	return digest + digestIDSeparator + from

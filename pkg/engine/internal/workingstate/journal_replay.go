@@ -21,7 +21,9 @@ const PrefixSeparator = ","
 
 // Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
 // is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of, and skips obsolete segments.
-func (j Journal) Replay(ctx context.Context, o request.Options, s addrs.StateAddress, ws *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
+func (j Journal) Replay(
+	ctx context.Context, o request.Options, s addrs.StateAddress, ws *State, types schema.Registered, of []string, restorable Restorable,
+) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
 	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
 	switch {
 	case state.IsNotFound(err):
@@ -42,8 +44,12 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s addrs.StateAdd
 	if err != nil {
 		return replay, "", nil, err
 	}
+	secrets, err := ws.secretsForReplay(journal, restorable)
+	if err != nil {
+		return replay, "", nil, err
+	}
 	replay = plan.BuildReplay(plan.ReplayInput{
-		Journal: journal, Record: ws.Persisted, Leftovers: ws.Leftovers(), Lives: lives,
+		Journal: journal, Record: ws.Persisted, Leftovers: ws.Leftovers(), Lives: lives, Secrets: secrets,
 		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
 	ws.markRevertedFailures(replay, journal)
@@ -112,7 +118,7 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 		if undone.Action == plan.ActionUpdate {
 			undone.Before = restore.WithoutVersionedValue(undone.Before)
 		}
-		if path := plan.Unrestorable(undone.Before); path != "" && sends(r.Plan, id) {
+		if path := plan.Unrestorable(undone.Before); path != "" && undone.Secrets == nil && sends(r.Plan, id) {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, Code: "rollback_incomplete", LogicalID: undone.LogicalID, Path: "Properties." + path,
 				Summary: undone.LogicalID + " can't be restored: the value that a property had is a secret and is not kept",

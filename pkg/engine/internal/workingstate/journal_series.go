@@ -3,6 +3,7 @@ package workingstate
 import (
 	"cmp"
 	"context"
+	"maps"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -48,7 +49,8 @@ func (ws *State) beginFirstSeries(runID string) {
 	}
 }
 
-// BeginSeries saves the sidecar with a new series, which makes all segments so far obsolete. A run calls it before it deletes the journal.
+// BeginSeries saves the sidecar with a new series, which makes all segments so far obsolete, and without the secrets that only they need.
+// A run calls it before it deletes the journal.
 // It returns state.ErrModified if the sidecar has changed since it was loaded, and does nothing if the stack has none.
 func (ws *State) BeginSeries(ctx context.Context, files stackstate.Writer) error {
 	if ws.SidecarETag == "" {
@@ -56,11 +58,14 @@ func (ws *State) BeginSeries(ctx context.Context, files stackstate.Writer) error
 	}
 	sidecar := *ws.Sidecar
 	sidecar.Extensions.Series.Set(seriesOf(files.Run.RunID))
+	sidecar.Next.Masked = maps.Clone(sidecar.Next.Masked)
+	maps.DeleteFunc(sidecar.Next.Masked, isEarlier)
 	etag, err := files.SaveSidecar(ctx, &sidecar, ws.SidecarETag)
 	if err != nil {
 		return err
 	}
 	*ws.Sidecar = sidecar
 	ws.SidecarETag = etag
+	maps.DeleteFunc(ws.Masked, isEarlier)
 	return nil
 }

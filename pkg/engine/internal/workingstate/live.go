@@ -126,6 +126,7 @@ func (ws *State) Unsettle(op runlog.Op, recorded map[string]any, attempted *stat
 
 	ws.Record.Resources[op.LogicalID] = &entry
 	ws.Changed = true
+	ws.keepEarlierSecrets(op)
 	ws.invalidateDigests(op)
 }
 

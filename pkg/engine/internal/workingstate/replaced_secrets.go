@@ -30,18 +30,22 @@ func (ws *State) restoreReplacedSecrets(id string, old *state.Resource) {
 	}
 }
 
-// DropReplacedSecrets removes what only a rollback would need.
+// DropReplacedSecrets removes what only a rollback would need. An old resource that awaits its delete keeps its secrets.
 func (ws *State) DropReplacedSecrets() {
-	maps.DeleteFunc(ws.Masked, func(key, _ string) bool { return strings.HasPrefix(key, replacedPrefix) })
+	pending := map[string]bool{}
+	for _, old := range ws.Cleanup {
+		pending[replacedKey(old.LogicalID, old.Resource)] = !old.Retained
+	}
+
+	maps.DeleteFunc(ws.Masked, isEarlier)
+	maps.DeleteFunc(ws.Masked, func(key, _ string) bool {
+		owner, _, _ := strings.Cut(key, ".")
+		return strings.HasPrefix(key, replacedPrefix) && !pending[owner]
+	})
 }
 
 func (ws *State) moveDigests(from, to string) {
-	digests := map[string]string{}
-	for key, digest := range ws.Masked {
-		if path, found := strings.CutPrefix(key, from+"."); found {
-			digests[path] = digest
-		}
-	}
+	digests := SecretsIn(ws.Masked, from)
 	ws.SetDigests(from, nil)
 	ws.SetDigests(to, digests)
 }

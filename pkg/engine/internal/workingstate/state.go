@@ -200,6 +200,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 		return done, err
 	}
 	ws.storeStale(runID)
+	ws.storeEarlierSecrets(runID)
 	ws.beginFirstSeries(runID)
 	gen.RunID = runID
 	gen.Masked = ws.Masked

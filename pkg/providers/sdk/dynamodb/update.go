@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 // putTable compares the changes with the live table and sends the first update that is still needed. UpdateTable accepts only one kind of
@@ -146,6 +147,12 @@ func indexChanged(c *call, name *string, fields ...string) bool {
 	return slices.ContainsFunc(fields, func(field string) bool { return !sdk.Same(c.Type, field, before[field], now[field]) })
 }
 
+// rebuilds reports whether the template has changed the keys or the projection of an index, unless a secret has hidden that from the plan.
+func rebuilds(c *call, name *string) bool {
+	isShown := !c.Guards.Indexes || slices.Contains(c.Guards.ShownRebuilds, *name)
+	return isShown && indexChanged(c, name, "KeySchema", "Projection")
+}
+
 // dropIndexes deletes the indexes that were removed from the template. It also deletes indexes whose keys or projection changed; the
 // planner asks the user to consent to such a rebuild.
 func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateTableInput, err error) {
@@ -167,8 +174,14 @@ func dropIndexes(c *call, live *types.TableDescription) (due []*dynamodb.UpdateT
 		case previousIndex(c, i.IndexName) == nil:
 			return nil, sdk.Invalid("the table already has an index " + *i.IndexName + " with other keys or another projection: " +
 				"give the new index another name, or delete the existing one")
-		case indexChanged(c, i.IndexName, "KeySchema", "Projection"):
+		case rebuilds(c, i.IndexName):
 			drop = append(drop, *i.IndexName)
+		case indexChanged(c, i.IndexName, "KeySchema", "Projection"):
+			c.NotInForce(provider.NotInForce{
+				Properties: []string{"GlobalSecondaryIndexes"},
+				Reason:     "a secret gives an index other keys or another projection, and the plan has not shown that the index is rebuilt",
+				Next:       "Give the index a new name, or write its keys and its projection without a secret.",
+			})
 		}
 	}
 	for _, name := range drop {
@@ -192,7 +205,7 @@ func buildIndexes(c *call, live *types.TableDescription) (due []*dynamodb.Update
 		return nil, err
 	}
 	for _, i := range now {
-		if at := built(live, *i.IndexName); at != nil && (i.builtAs(at) || !indexChanged(c, i.IndexName, "KeySchema", "Projection")) {
+		if at := built(live, *i.IndexName); at != nil && (i.builtAs(at) || !rebuilds(c, i.IndexName)) {
 			continue
 		}
 		in := dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{

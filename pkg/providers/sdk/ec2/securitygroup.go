@@ -114,7 +114,11 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 	if err != nil {
 		return err
 	}
-	before, err := parseRules(ctx, c, c.Previous[property], egress)
+	previous, err := c.PreviousItems(ctx, inlineRules(ctx, c, property, want, live, egress))
+	if err != nil {
+		return err
+	}
+	before, err := parseRules(ctx, c, previous, egress)
 	if err != nil {
 		return err
 	}
@@ -149,6 +153,26 @@ func putDirection(ctx context.Context, c *call, property string, live []rule, eg
 		}
 	}
 	return sendRules(ctx, c, egress, add, changed, gone)
+}
+
+// inlineRules describes the rules of one direction, for the search for one that a secret has named.
+func inlineRules(ctx context.Context, c *call, property string, want, live []rule, egress bool) sdk.SharedList {
+	return sdk.SharedList{
+		Property: property,
+		Identity: []string{"IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6", side(egress) + "PrefixListId", side(egress) + "SecurityGroupId"},
+		Undeclared: func() (models []map[string]any, _ error) {
+			for _, r := range live {
+				if _, declared := r.among(want); !declared && !r.marked() {
+					models = append(models, r.written(nil, egress))
+				}
+			}
+			return models, nil
+		},
+		Same: func(a, b map[string]any) bool {
+			both, err := parseRules(ctx, c, []any{a, b}, egress)
+			return err == nil && both[0].key() == both[1].key()
+		},
+	}
 }
 
 func sendRules(ctx context.Context, c *call, egress bool, add []types.IpPermission, changed []types.SecurityGroupRuleUpdate, gone []string) error {

@@ -189,8 +189,12 @@ func endpoints(v any) []endpoint {
 // putSubscriptions adds and removes the template's inline subscriptions. It leaves all others, because other resources also subscribe to a
 // topic. Subscribe is idempotent.
 func putSubscriptions(ctx context.Context, c *call) error {
-	before := endpoints(c.Previous["Subscription"])
 	now := endpoints(c.Properties["Subscription"])
+	previous, err := c.PreviousItems(ctx, inlineSubscriptions(ctx, c, now))
+	if err != nil {
+		return err
+	}
+	before := endpoints(previous)
 	if gone := slices.DeleteFunc(slices.Clone(before), func(e endpoint) bool { return slices.Contains(now, e) }); len(gone) > 0 {
 		arns, err := subscribed(ctx, c, c.PhysicalID)
 		if err != nil {
@@ -213,6 +217,26 @@ func putSubscriptions(ctx context.Context, c *call) error {
 		}
 	}
 	return nil
+}
+
+// inlineSubscriptions describes a topic's subscriptions, for the search for one that a secret has named. An unconfirmed one gets no
+// messages, and can't be removed.
+func inlineSubscriptions(ctx context.Context, c *call, declared []endpoint) sdk.SharedList {
+	return sdk.SharedList{
+		Property: "Subscription", Identity: []string{"Protocol", "Endpoint"},
+		Undeclared: func() (models []map[string]any, _ error) {
+			arns, err := subscribed(ctx, c, c.PhysicalID)
+			for e, arn := range arns {
+				if arn != "" && !slices.Contains(declared, e) {
+					models = append(models, map[string]any{"Protocol": e.protocol, "Endpoint": e.address})
+				}
+			}
+			return models, err
+		},
+		Same: func(a, b map[string]any) bool { return slices.Equal(endpoints([]any{a}), endpoints([]any{b})) },
+		// SNS lists a URL with asterisks in place of its password.
+		Verbatim: func(live map[string]any) bool { return !strings.Contains(sdk.Text(live["Endpoint"]), "****") },
+	}
 }
 
 // subscribed returns the ARNs of a topic's subscriptions by endpoint. An unconfirmed subscription has "", because SNS does not list its ARN.
