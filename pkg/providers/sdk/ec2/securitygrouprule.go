@@ -3,6 +3,7 @@ package ec2
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -83,7 +84,7 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 			},
 		}},
 		Read: func(ctx context.Context, c *call) (sdk.Live, error) {
-			r, group, err := getRule(ctx, c, egress)
+			r, group, _, err := findRule(ctx, c, egress)
 			if err != nil {
 				return sdk.Live{}, err
 			}
@@ -159,43 +160,61 @@ func ruleID(c *call, r rule, egress bool) string {
 // isRuleID reports whether a physical ID is EC2's own ID of a rule, as that of an egress rule or of an imported rule is.
 func isRuleID(physicalID string) bool { return strings.HasPrefix(physicalID, "sgr-") }
 
-// getRule returns the live rule and its group.
+// getRule returns the live rule and its group, for a write. It fails for an edited rule, which may be somebody else's. That rule must not
+// count as deleted either, because it may admit more than the template ever did.
+func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
+	r, group, edited, err := findRule(ctx, c, egress)
+	if edited {
+		return rule{}, "", sdk.Invalid(fmt.Sprintf("the rule %s of %s no longer has the source, protocol or ports that were deployed, so Slipway "+
+			"can't tell whether it is still this resource: revoke that rule or restore its values, and repeat the command. To keep the rule, "+
+			"remove the resource from the state with `state rm`", r.id, group))
+	}
+	return r, group, err
+}
+
+// findRule returns the live rule and its group. edited is true if no rule has the deployed content, and the result is the one with the
+// stored ID. A rule keeps its ID when somebody edits it.
 //
 // The attribute Id is not reliable: releases up to 0.10.0 have stored the ID of the rule that this one has replaced, and that rule may
 // still exist. A group can't have two equal rules, so the search by content finds the rule with the stored ID if that one matches, and
 // otherwise the right one.
-func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
+func findRule(ctx context.Context, c *call, egress bool) (r rule, group string, edited bool, err error) {
 	if isRuleID(c.PhysicalID) {
-		return ruleByID(ctx, c, c.PhysicalID)
+		r, group, err = ruleByID(ctx, c, c.PhysicalID)
+		return r, group, false, err
 	}
 
+	stored := sdk.Text(c.Attributes["Id"])
 	group, content := contentOf(c, egress)
 	if secret.HasReference(content) || jsonvalue.Contains(content, secret.Mask) {
 		// There is nothing to compare with. A rule with a wrong ID never gets here, because its physical ID has the content.
-		if stored := sdk.Text(c.Attributes["Id"]); stored != "" {
-			return ruleByID(ctx, c, stored)
+		if stored != "" {
+			r, group, err = ruleByID(ctx, c, stored)
+			return r, group, false, err
 		}
-		return rule{}, "", sdk.Invalid("the rule can't be identified, because the state has neither its ID nor the secret values in it: " +
+		return rule{}, "", false, sdk.Invalid("the rule can't be identified, because the state has neither its ID nor the secret values in it: " +
 			"to delete it, revoke it by hand and remove it from the state with `state rm`")
 	}
 
 	want, err := parseRule(ctx, c, content, egress)
 	if err != nil {
-		return rule{}, "", err
+		return rule{}, "", false, err
 	}
-	ingress, outgoing, err := liveRules(ctx, c, group)
+	live, outgoing, err := liveRules(ctx, c, group)
 	if err != nil {
-		return rule{}, "", err
+		return rule{}, "", false, err
 	}
 	if egress {
-		ingress = outgoing
+		live = outgoing
 	}
 
-	r, ok := want.among(ingress)
-	if !ok {
-		return rule{}, "", sdk.NotFound("security group rule", c.PhysicalID)
+	if same, ok := want.among(live); ok {
+		return same, group, false, nil
 	}
-	return r, group, nil
+	if i := slices.IndexFunc(live, func(other rule) bool { return other.id == stored }); i >= 0 && stored != "" {
+		return live[i], group, true, nil
+	}
+	return rule{}, "", false, sdk.NotFound("security group rule", c.PhysicalID)
 }
 
 // contentOf returns a rule's group, and the properties that identify the rule within it. It prefers the physical ID, which has the values

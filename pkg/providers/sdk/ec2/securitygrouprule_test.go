@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -91,14 +92,42 @@ func TestAnIngressRuleIsFoundWhicheverIDTheStateHas(t *testing.T) {
 	}
 }
 
-func TestTheDeleteOfAMissingIngressRuleSparesTheRuleWithItsStoredID(t *testing.T) {
-	g := &inbound{rules: map[string]string{"sgr-other": "10.1.0.0/24"}}
-	req := provider.Request{
-		Type: "AWS::EC2::SecurityGroupIngress", PhysicalID: "sg-1|tcp|5432|5432|10.2.0.0/24", Attributes: map[string]any{"Id": "sgr-other"},
+// officeRule is the request for a rule that was deployed for 10.2.0.0/24, and whose entry has the ID sgr-stored.
+func officeRule() provider.Request {
+	return provider.Request{
+		Type: "AWS::EC2::SecurityGroupIngress", PhysicalID: "sg-1|tcp|5432|5432|10.2.0.0/24", Attributes: map[string]any{"Id": "sgr-stored"},
 		Previous: map[string]any{"GroupId": "sg-1", "IpProtocol": "tcp", "FromPort": 5432, "ToPort": 5432, "CidrIp": "10.2.0.0/24"},
 	}
+}
 
-	if _, err := (sdktest.Operation{Types: Service(), Request: req, Answer: g.respond}).Follow(t); err != nil {
+func TestAnEditedIngressRuleIsNeitherRevokedNorReportedAsDeleted(t *testing.T) {
+	g := &inbound{rules: map[string]string{"sgr-stored": "0.0.0.0/0"}}
+
+	_, err := sdktest.Operation{Types: Service(), Request: officeRule(), Answer: g.respond}.Follow(t)
+
+	if err == nil || !strings.Contains(err.Error(), "sgr-stored") {
+		t.Errorf("the delete returns %v, want an error that names the rule", err)
+	}
+	if len(g.written) > 0 {
+		t.Errorf("it revokes %v, want nothing", g.written)
+	}
+}
+
+func TestAReadShowsTheSourceOfAnEditedIngressRule(t *testing.T) {
+	live, err := readIngress(t, &inbound{rules: map[string]string{"sgr-stored": "0.0.0.0/0"}}, officeRule())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if got := live.Properties["CidrIp"]; got != "0.0.0.0/0" {
+		t.Errorf("it reads the source %v, want 0.0.0.0/0", got)
+	}
+}
+
+func TestARevokedIngressRuleCountsAsDeleted(t *testing.T) {
+	g := &inbound{rules: map[string]string{"sgr-other": "10.1.0.0/24"}}
+
+	if _, err := (sdktest.Operation{Types: Service(), Request: officeRule(), Answer: g.respond}).Follow(t); err != nil {
 		t.Fatal(err)
 	}
 
