@@ -73,6 +73,12 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 			r.message = a.c.rejection(r.typ, props)
 		}
 		t.remnant = r.code != ""
+
+		// After any other error, Slipway leaves a resource with a custom name to the user, because it may be somebody else's.
+		_, logicalID, _ := strings.Cut(t.owner, "/")
+		if t.remnant && name != "" && !strings.Contains(name, "-"+logicalID) {
+			r.code = "NotStabilized"
+		}
 		return nil
 	})
 	if err != nil {

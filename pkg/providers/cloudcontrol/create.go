@@ -75,7 +75,7 @@ func failedCreate(req provider.Request, h handle, id string, failure *provider.E
 	switch {
 	case id == "", h.Name == nameTaken:
 	case failure.Kind == provider.KindAlreadyExists, failure.Kind == provider.KindConflict, failure.Kind == provider.KindRecentlyDeleted:
-	case created(req, h, id) && !mayHaveOthersData(req, id, failure) && !strings.Contains(strings.ToLower(failure.Message), "already exists"):
+	case created(req, h, id) && !mayBelongToOthers(req, id, failure) && !strings.Contains(strings.ToLower(failure.Message), "already exists"):
 		failure.PhysicalID = id
 	default:
 		failure.Message = strings.TrimRight(failure.Message, ". ") + ". Slipway can't tell whether this request has created " + id +

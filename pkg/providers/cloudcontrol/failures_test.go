@@ -31,11 +31,11 @@ func TestAFailedCreateReportsOnlyItsOwnLeftoverResource(t *testing.T) {
 		read                           error
 		ours                           bool
 	}{
-		{"a free name", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", free, true},
+		{"a free name", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", free, false},
 		{"a taken name", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", nil, false},
 		{"a name that the role may not read", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", exception("AccessDeniedException"), false},
 		{"a name whose read keeps failing", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", exception("ServiceInternalErrorException"), false},
-		{"a free ARN", "AWS::SNS::Topic", `{"TopicName":"t1"}`, topic, free, true},
+		{"a free ARN", "AWS::SNS::Topic", `{"TopicName":"t1"}`, topic, free, false},
 		{"a taken ARN", "AWS::SNS::Topic", `{"TopicName":"t1"}`, topic, nil, false},
 		{"another ARN than was read", "AWS::SNS::Topic", `{"TopicName":"t1"}`, "arn:aws:sns:::x/t1", free, false},
 		{"a free custom name of a stateful resource", "AWS::SQS::Queue", `{"QueueName":"q"}`, queueURL, free, false},
@@ -59,7 +59,7 @@ func TestAFailedCreateReportsOnlyItsOwnLeftoverResource(t *testing.T) {
 	}
 }
 
-func TestAFailedCreateKeepsAStatefulResourceThatSomebodyElseMayHaveCreated(t *testing.T) {
+func TestAFailedCreateKeepsAResourceThatSomebodyElseMayHaveCreated(t *testing.T) {
 	for _, c := range []struct {
 		name, properties, nameEnd, id string
 		code                          types.HandlerErrorCode

@@ -29,11 +29,11 @@ func created(req provider.Request, h handle, id string) bool {
 	return generated(req, id)
 }
 
-// mayHaveOthersData reports whether the resource that a failed create names could be somebody else's, with their data in it. That a custom
+// mayBelongToOthers reports whether the resource that a failed create names could be somebody else's. That a custom
 // name was free before the request does not exclude this. Somebody may have taken the name since, and hours can pass before an interrupted
 // run reads the failure. A resource that has failed to stabilize is the request's own, because the service has accepted its creation.
-func mayHaveOthersData(req provider.Request, id string, failure *provider.Error) bool {
-	if !req.Schema().Stateful || failure.Code == string(types.HandlerErrorCodeNotStabilized) {
+func mayBelongToOthers(req provider.Request, id string, failure *provider.Error) bool {
+	if failure.Code == string(types.HandlerErrorCodeNotStabilized) {
 		return false
 	}
 	return strings.EqualFold(id, expectedIdentifier(req)) && !hasGeneratedName(req)
