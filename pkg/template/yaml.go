@@ -20,7 +20,13 @@ import (
 //
 // The error is a diag.Diagnostics with line and column. FromYAML rejects a number that YAML 1.1 would not read as plain decimal, such as
 // an account ID that begins with 0.
-func FromYAML(text []byte) ([]byte, error) {
+func FromYAML(text []byte) ([]byte, error) { return fromYAML(text, false) }
+
+// DocumentFromYAML is FromYAML for a document that a service's handler reads, such as the definition of a state machine. Words such as
+// "no" and "on" stay strings there.
+func DocumentFromYAML(text []byte) ([]byte, error) { return fromYAML(text, true) }
+
+func fromYAML(text []byte, keepsWords bool) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Load(text, &doc); err != nil {
 		return nil, notYAML(err)
@@ -28,7 +34,7 @@ func FromYAML(text []byte) ([]byte, error) {
 	if doc.Kind != yaml.DocumentNode || len(doc.Content) != 1 {
 		return nil, diag.Errorf(invalidYAML, "it holds no value").WithCode("invalid_template")
 	}
-	w := yamlWriter{writer: newWriter()}
+	w := yamlWriter{writer: newWriter(), keepsWords: keepsWords}
 	if err := w.value(doc.Content[0], 0); err != nil {
 		return nil, err
 	}
@@ -57,6 +63,8 @@ type yamlWriter struct {
 	// aliases is the number of YAML aliases that are being expanded inside each other. aliased counts the nodes that aliases have produced so
 	// far.
 	aliases, aliased int
+	// keepsWords is true if only "true" and "false" are booleans.
+	keepsWords bool
 }
 
 // maxAliased is the maximum number of values that the YAML aliases of a template may expand to. The limit on a template's size in bytes
@@ -224,7 +232,7 @@ func (w *yamlWriter) scalar(n *yaml.Node) error {
 		w.out.WriteString(strings.ToLower(n.Value))
 		return nil
 	case "!!str":
-		if n.Style == 0 {
+		if n.Style == 0 && !w.keepsWords {
 			// YAML 1.1 also reads unquoted words such as "yes" and "on" as booleans (https://yaml.org/type/bool.html).
 			switch n.Value {
 			case "yes", "Yes", "YES", "on", "On", "ON":

@@ -41,7 +41,10 @@ func definition(ctx context.Context, c *call, properties map[string]any) (string
 		if err != nil {
 			return "", err
 		}
-		return asJSON(substituted(text, properties["DefinitionSubstitutions"]))
+		if text, err = substituted(text, properties["DefinitionSubstitutions"]); err != nil {
+			return "", err
+		}
+		return asJSON(text)
 	}
 	text, err := inline(properties)
 	return text, err
@@ -55,7 +58,7 @@ func asJSON(text string) (string, error) {
 		return text, nil
 	}
 
-	converted, err := template.FromYAML([]byte(text))
+	converted, err := template.DocumentFromYAML([]byte(text))
 	if err != nil {
 		return "", sdk.Invalid("the object at DefinitionS3Location is neither JSON nor YAML: " + diag.From(err)[0].Detail)
 	}
@@ -67,21 +70,47 @@ func inline(properties map[string]any) (string, error) {
 	for _, name := range []string{"DefinitionString", "Definition"} {
 		if v := properties[name]; v != nil {
 			text, err := sdk.Document(v)
-			return substituted(text, properties["DefinitionSubstitutions"]), err
+			if err != nil {
+				return "", err
+			}
+			return substituted(text, properties["DefinitionSubstitutions"])
 		}
 	}
 	return "", nil
 }
 
-// substituted replaces each ${name} with its value.
+// substituted replaces each ${name} with its value, also inside the values, as CloudFormation's handler does
+// (DefinitionProcessor.transformDefinition).
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-stepfunctions-statemachine.html
-func substituted(text string, v any) string {
+func substituted(text string, v any) (string, error) {
 	values, _ := v.(map[string]any)
 	var pairs []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		pairs = append(pairs, "${"+name+"}", sdk.Text(values[name]))
 	}
-	return strings.NewReplacer(pairs...).Replace(text)
+	replacer := strings.NewReplacer(pairs...)
+
+	// Without a cycle, each round uses up one name at least.
+	for range len(values) + 1 {
+		if lengthAfter(text, pairs) > maxDefinition {
+			return "", sdk.Invalid("with its DefinitionSubstitutions, the definition is longer than a definition can be")
+		}
+		next := replacer.Replace(text)
+		if next == text {
+			return text, nil
+		}
+		text = next
+	}
+	return "", sdk.Invalid("the values of DefinitionSubstitutions refer to each other in a cycle: remove a placeholder from one of them")
+}
+
+// lengthAfter returns the length that text has after one round of substitutions. pairs has each placeholder and then its value.
+func lengthAfter(text string, pairs []string) int {
+	length := len(text)
+	for pair := range slices.Chunk(pairs, 2) {
+		length += strings.Count(text, pair[0]) * (len(pair[1]) - len(pair[0]))
+	}
+	return length
 }
 
 func object(ctx context.Context, c *call, location map[string]any) (string, error) {

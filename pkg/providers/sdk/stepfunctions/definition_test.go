@@ -1,15 +1,31 @@
 package stepfunctions
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
-func TestSubstitutionsAreMadeOnce(t *testing.T) {
-	got := substituted(`{"a": "${one}", "b": "${two}", "c": "${three}", "d": "$.one"}`, map[string]any{"one": "${two}", "two": "2"})
-	if want := `{"a": "${two}", "b": "2", "c": "${three}", "d": "$.one"}`; got != want {
+func TestAPlaceholderInsideAValueIsReplaced(t *testing.T) {
+	got, err := substituted(`{"a": "${one}", "b": "${two}", "c": "${three}", "d": "$.one"}`, map[string]any{"one": "1-${two}", "two": "2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if want := `{"a": "1-2", "b": "2", "c": "${three}", "d": "$.one"}`; got != want {
 		t.Errorf("it is %s, want %s", got, want)
+	}
+}
+
+func TestSubstitutionsThatNeverEndAreRefused(t *testing.T) {
+	for want, values := range map[string]map[string]any{
+		"cycle":  {"one": "${two}", "two": "${one}"},
+		"longer": {"one": strings.Repeat("${two}", 2000), "two": strings.Repeat("x", 2000)},
+	} {
+		if _, err := substituted(`"${one}"`, values); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want one with %q", err, want)
+		}
 	}
 }
 
@@ -34,5 +50,16 @@ func TestALiveDefinitionIsWrittenAsTheTemplateHasIt(t *testing.T) {
 		if properties[c.property] == nil || sdk.Same("", "", properties[c.property], c.recorded[c.property]) != c.same {
 			t.Errorf("%s: it is read as %v", c.name, properties)
 		}
+	}
+}
+
+func TestAWordInAYAMLDefinitionStaysAString(t *testing.T) {
+	got, err := asJSON("Result: [NO, yes, on, Off]\nEnd: true\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if want := `{"Result":["NO","yes","on","Off"],"End":true}`; got != want {
+		t.Errorf("it is %s, want %s", got, want)
 	}
 }
