@@ -189,3 +189,17 @@ func TestBadMetadataIsRefusedBeforeAnyChange(t *testing.T) {
 		})
 	}
 }
+
+func TestADeployKeepsTheTagThatItBeginsToIgnore(t *testing.T) {
+	plain := templateOfIt("AWS::SQS::Queue", ownTag)
+	k := deployedProject{newInProcess(t, plain)}
+	k.expectRun("deploy --yes --app @", command.ExitDone)
+	k.tagByHand("App", map[string]string{"scan:at": "1"})
+
+	k.write("App.json", ignoring(`["scan:*"]`, plain))
+	k.expectRun("deploy --yes --app @ --on-drift revert", command.ExitDone)
+
+	if tags := k.tagByHand("App", nil); tags["scan:at"] != "1" {
+		t.Errorf("the queue has the tags %v, want scan:at among them", tags)
+	}
+}

@@ -51,7 +51,7 @@ type checkedStack struct {
 	seen []observer.Observation
 	// busy is true if another run may have changed the resources.
 	busy bool
-	// ignoredTags has the saved lists of the stack and of the stacks around it.
+	// ignoredTags has the saved and the new lists of the stack and of the stacks around it.
 	ignoredTags []string
 }
 
@@ -106,7 +106,7 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 				if ws.Persisted == nil {
 					continue
 				}
-				c.ignoredTags = slices.Concat(inherited[c.ref], ws.IgnoredTags())
+				c.ignoredTags = slices.Concat(inherited[c.ref], ws.IgnoredTags(), c.newIgnoredTags())
 				d.observeStack(s.Acting(reading, d.req.RunID), c, ws.Persisted, attachments)
 				if err := d.checkBusy(ctx, c); err != nil {
 					return err
@@ -126,6 +126,15 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 	err := readers.Wait()
 	d.drift = append(driftCheck{}, slices.Concat(families...)...)
 	return err
+}
+
+// newIgnoredTags returns the list that the deploy saves, if it differs from the saved one. The check must not revert a tag that the same
+// deploy begins to ignore.
+func (c *checkedStack) newIgnoredTags() []string {
+	if c.plan == nil || c.plan.file.IgnoredTags == nil {
+		return nil
+	}
+	return c.plan.file.IgnoredTags.To
 }
 
 func (c *checkedStack) address() addrs.StateAddress {
