@@ -8,13 +8,15 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // DeployedWithNames returns the deployed stacks, in any account and region, that share a name with one of the given stacks. With a control
-// plane, the CLI can't list state and searches the run log instead. The run log has only recent runs.
+// plane, the CLI can't list state and searches the run log instead. Runs expire, so it asks the control plane if a stack has none there.
 func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.Stack) (found []addrs.StackRef, err error) {
 	var names []string
 	for _, s := range stacks {
@@ -25,14 +27,42 @@ func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.S
 		all, err := Scope{StateAccount: sel.Scope.StateAccount}.Deployed(ctx, states, "")
 		return slices.DeleteFunc(Identities(all), func(ref addrs.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
 	}
+
+	var logged []addrs.StackRef
 	for _, name := range collections.SortUnique(names) {
 		runs, err := sel.Plane.Log().ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Name: name}, Limit: ListedRuns})
 		if err != nil {
 			return nil, fmt.Errorf("listing the runs of stack %s: %w", name, err)
 		}
 		found = append(found, deployedStacks(runs)...)
+		for _, h := range runs {
+			if slices.Contains(deploying, h.Command) {
+				logged = append(logged, h.Stack)
+			}
+		}
 	}
-	return found, nil
+	if !slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return !IsAmong(logged, TargetOf(s, sel.Home)) }) {
+		return found, nil
+	}
+
+	listed, err := sel.listedByControlPlane(ctx)
+	for _, ref := range listed {
+		if slices.Contains(names, ref.Name) && !IsAmong(found, ref) {
+			found = append(found, ref)
+		}
+	}
+	return found, err
+}
+
+// listedByControlPlane returns the deployed stacks that the admission policy lets the caller access.
+func (sel *Selector) listedByControlPlane(ctx context.Context) ([]addrs.StackRef, error) {
+	list, err := sel.Plane.Capabilities().Queries.Stacks(ctx)
+	if codes.InError(err, codes.NotAllowed) { // Such a caller can't deploy any stack either.
+		return nil, nil
+	}
+	return collections.Map(list.Stacks, func(e stacklist.Entry) addrs.StackRef {
+		return addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
+	}), err
 }
 
 // TargetOf returns the account and region to which a stack is deployed. An environment-agnostic stack gets the command's default account

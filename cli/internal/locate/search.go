@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -90,14 +89,12 @@ func (book *Addresses) listedStacks(ctx context.Context) []addrs.StackRef {
 	}
 	if book.listed == nil {
 		// Without the list, the command tries its default and reports that error. That needs a control plane which responds.
-		list, err := book.Plane.Capabilities().Queries.Stacks(ctx)
+		listed, err := book.listedByControlPlane(ctx)
 		if codes.InError(err, codes.Unresponsive) {
 			book.unresponsive = err
 		}
 
-		book.listed = new(collections.Map(list.Stacks, func(e stacklist.Entry) addrs.StackRef {
-			return addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
-		}))
+		book.listed = &listed
 	}
 	return *book.listed
 }
