@@ -185,9 +185,6 @@ func (d *divided) submitAny(stacks []*stack, command runlog.Command) {
 }
 
 func (d *divided) deployAll() {
-	// A deploy waits for the eventual consistency of its own writes, but not for that of the previous deploy's. See the known bugs.
-	d.pause(2 * time.Minute)
-
 	d.write("")
 	o := order{command: runlog.CommandDeploy, stacks: d.app}
 	d.showPlan(&o)

@@ -56,9 +56,27 @@ func TestAnErrorIsFinalIfNoDependencyIsNew(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"New": topic(object{})}))
 	w.clk.Advance(time.Hour)
-	w.cloud.script("create Reader", script{fails: refuses(never, provider.KindNotFound, "InvalidVpcID.NotFound", "The vpc ID 'vpc-1' does not exist")})
-	h := w.failed(w.deploy(pair()))
+	w.cloud.script("create Reader", script{fails: refuses(never, provider.KindAccessDenied, "AccessDenied", "Access denied")})
+	w.failed(w.deploy(pair()))
 	equal(t, 1, len(w.cloud.steps("create Reader")), "it was tried %d times")
+}
+
+func TestADeployWaitsForWhatThePreviousOneHasCreated(t *testing.T) {
+	w := newWorld(t)
+	w.deploy(resources(object{"New": topic(object{})}))
+	w.cloud.script("create Reader", script{fails: refuses(3, provider.KindNotFound, "InvalidVpcID.NotFound", "The vpc ID 'vpc-1' does not exist")})
+
+	w.succeeded(w.deploy(pair()))
+}
+
+func TestTheWaitForAResourceThatDoesNotExistIsShort(t *testing.T) {
+	w := newWorld(t)
+	w.deploy(resources(object{"New": topic(object{})}))
+	w.cloud.script("create Reader", script{fails: refuses(never, provider.KindNotFound, "InvalidVpcID.NotFound", "The vpc ID 'vpc-1' does not exist")})
+
+	h := w.failed(w.deploy(pair()))
+
+	equal(t, 5, len(w.cloud.steps("create Reader")), "it was tried %d times")
 	if failed := w.events(h.RunID, runlog.OpFail); len(failed) != 1 || failed[0].Error.Kind != provider.KindNotFound {
 		t.Errorf("it is told as %+v", failed)
 	}

@@ -33,6 +33,21 @@ func MayPass(e *Error) bool {
 	return !slices.Contains(permanentCodes, e.Code) && !containsAny(e.Code, permanentWords) && !containsAny(message, permanentPhrases)
 }
 
+// ownCodes are the codes with which the engine reports a value that it can't resolve.
+var ownCodes = []string{"DynamicReference", "AddressUnknown"}
+
+// MissesOther reports whether a service says that it does not find a resource other than ownID, which may be empty. Many services report
+// that as an invalid parameter.
+func MissesOther(e *Error, ownID string) bool {
+	if ownID != "" && strings.Contains(e.Message, ownID) {
+		return false
+	}
+
+	phrases := []string{"not found", "notfound", "not exist", "n't exist", "not be found", "nosuch", "nonexistent"}
+	fromService := !FromHandler(e) && !slices.Contains(ownCodes, e.Code)
+	return fromService && (e.Kind == KindNotFound || containsAny(strings.ToLower(e.Code+" "+e.Message), phrases))
+}
+
 // Replicated reports whether Lambda has rejected a delete because Lambda@Edge still has replicas of the function. CloudFront deletes the
 // replicas within hours after the function's last association is removed.
 // https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/lambda-edge-delete-replicas.html

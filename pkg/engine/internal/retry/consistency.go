@@ -6,9 +6,12 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -46,6 +49,24 @@ func MayBeTooEarly(e *provider.Error, op runlog.Op, writes provider.Writes, now 
 		return true
 	}
 	return RecentlyWritten(writes.Resource, op.StartedAt) && provider.MayPass(e)
+}
+
+// missesDependency reports whether a service has rejected a create or an update because it does not find a resource that the request
+// refers to. An error that names the operation's own resource does not count, because an earlier run has already seen that one.
+func missesDependency(op runlog.Op) bool {
+	if op.Action == string(plan.ActionDelete) || op.Kind != string(plan.KindResource) {
+		return false
+	}
+	if op.Failures[causeConsistency] > 0 {
+		return false // The operation has already waited longer, for a write of this deployment.
+	}
+
+	var own state.Resource
+	if len(op.Before) > 0 {
+		_ = runstore.Unmarshal(op.Before, &own) // The executor reports an entry that can't be read.
+	}
+	e := &provider.Error{Kind: op.Error.Kind, Code: op.Error.Code, Message: op.Error.Message, Call: op.Error.Call}
+	return provider.MissesOther(e, own.PhysicalID) && provider.MayPass(e)
 }
 
 // DeniesGivenRole reports whether an access denial is about a role that the resource's properties give to the service, and so not about

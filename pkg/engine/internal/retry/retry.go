@@ -89,6 +89,10 @@ var addressesPolicy = policy{limit: 15 * time.Minute, pause: inUsePolicy.pause}
 // only an upper bound, with room for later writes, and for a scaled clock, on which each try uses less of the window.
 var consistencyPolicy = policy{limit: 7 * time.Minute, pause: doubling(3*time.Second, 20*time.Second)}
 
+// missingPolicy is for a resource that a service does not find, although this deployment has not written it. Another deploy may have
+// created it seconds ago. The limit is short, because a mistyped name gives the same error.
+var missingPolicy = policy{limit: 40 * time.Second, pause: doubling(3*time.Second, 20*time.Second)}
+
 // nameTakenPolicy is for a replacement that has deleted the old resource first. The name may appear to be taken for a while afterwards.
 var nameTakenPolicy = policy{limit: 90 * time.Second, pause: doubling(2*time.Second, 15*time.Second)}
 
@@ -113,6 +117,8 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 		return consistencyPolicy, true
 	case op.Young:
 		return propagationPolicy, true
+	case missesDependency(op):
+		return missingPolicy, true
 	}
 	p, ok = policies[op.Error.Kind]
 	return p, ok

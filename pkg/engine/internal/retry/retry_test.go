@@ -328,3 +328,31 @@ func TestANameThatWasJustFreedIsWaitedForOverAMinute(t *testing.T) {
 		t.Errorf("waited %s, want one to two minutes", waited)
 	}
 }
+
+func TestAResourceThatAnotherDeployMayHaveJustCreatedIsWaitedFor(t *testing.T) {
+	notFound := runlog.OpError{Kind: provider.KindNotFound, Code: "InvalidSubnetID.NotFound", Message: "The subnet ID 'subnet-1' does not exist"}
+
+	for name, c := range map[string]struct {
+		action   plan.Action
+		err      runlog.OpError
+		failures int
+		due      bool
+	}{
+		"a create":              {plan.ActionCreate, notFound, 1, true},
+		"the last retry":        {plan.ActionCreate, notFound, 4, true},
+		"a name that is wrong":  {plan.ActionCreate, notFound, 5, false},
+		"a delete":              {plan.ActionDelete, notFound, 1, false},
+		"an invalid parameter":  {plan.ActionUpdate, runlog.OpError{Kind: provider.KindInvalid, Code: "Invalid", Message: "Queue does not exist"}, 1, true},
+		"another invalid value": {plan.ActionUpdate, runlog.OpError{Kind: provider.KindInvalid, Code: "Invalid", Message: "Bad size"}, 1, false},
+		"the updated resource":  {plan.ActionUpdate, runlog.OpError{Kind: provider.KindNotFound, Code: "NotFound", Message: "there is no own-1"}, 1, false},
+	} {
+		op := failedOp(c.action, c.err.Kind, c.failures)
+		op.Kind = string(plan.KindResource)
+		op.Before = []byte(`{"physicalId": "own-1", "resourceType": "AWS::SNS::Topic", "properties": {}}`)
+		op.Error = &c.err
+
+		if got := Due(op); got != c.due {
+			t.Errorf("%s: another attempt is due: %t, want %t", name, got, c.due)
+		}
+	}
+}
