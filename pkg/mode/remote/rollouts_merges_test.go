@@ -284,16 +284,46 @@ func TestAVersionThatOnlyWaitsForItsApprovalEndsNoBake(t *testing.T) {
 	bad.wantStatus("RUNNING")
 
 	p.firing = true
-	bad.wantStatus("FAILED alarm_fired")
-	bad.wantEvent(eventlog.RevertFailed, "`slipway cancel "+next.id+"`")
+	bad.advance()
+	bad.wantEvent(eventlog.Warned, "`slipway cancel "+next.id+"`")
 	p.wantListed("production", bad.id, versions.StatusUnhealthy)
 
 	// The advice works.
 	p.must(p.rolloutsAs(ann).Cancel(p.ctx, next.id, "ann"))
 	next.wantStatus("FAILED cancelled")
-	p.must(p.retryOrRevert(ann, nil, &spec.Revert{Environments: []string{"production"}, To: eventlog.Reverts(bad.events())[0].Version}))
-	p.follow().approve()
+	bad.advance()
+	bad.approve()
+	bad.wantStatus("FAILED alarm_fired")
 	p.wantLive(productionAccount, "first")
+}
+
+func TestAStageIsRevertedAfterANewerDeployWasRejected(t *testing.T) {
+	p := newPipeline(t, false)
+	bad := p.baking()
+	next := p.merge("next", toProduction)
+	p.must(next.review(decision.Reject))
+	next.advance()
+
+	p.firing = true
+	bad.advance()
+	bad.approve()
+
+	bad.wantEvent(eventlog.RevertSucceeded, "")
+	p.wantLive(productionAccount, "first")
+}
+
+func TestARevertThatHasWaitedKeepsTheNewerVersion(t *testing.T) {
+	p := newPipeline(t, false)
+	bad := p.baking()
+	next := p.merge("next", toProduction)
+	p.firing = true
+	bad.advance()
+
+	next.approve()
+
+	bad.wantStatus("FAILED alarm_fired")
+	bad.wantEvent(eventlog.RevertFailed, "the newer rollout "+next.id)
+	p.wantLive(productionAccount, "next")
 }
 
 func TestARevertThatANewerDeployPreventsIsReported(t *testing.T) {

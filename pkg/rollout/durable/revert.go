@@ -74,6 +74,7 @@ func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 // nothing.
 func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProgress, error) {
 	revert := &revertProgress{}
+	var last []spec.Return // These may have to wait for a newer rollout, which must not delay the others.
 	for len(targets) > 0 {
 		environment := targets[0].Environment
 		here := func(target spec.Target) bool { return target.Environment == environment }
@@ -83,6 +84,7 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProg
 			return nil, err
 		}
 		targets = slices.DeleteFunc(targets, here)
+		stacks, onlyClaimed := t.withoutUnusedClaims(stacks)
 		if err := t.reportSkippedRevert(ctx, environment, stacks); err != nil {
 			return nil, err
 		}
@@ -90,11 +92,17 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProg
 			continue
 		}
 		returns, left := versions.Undo(stacks, t.order.Version())
-		revert.Returns = append(revert.Returns, returns...)
+		if onlyClaimed {
+			last = append(last, returns...)
+		} else {
+			revert.Returns = append(revert.Returns, returns...)
+		}
 		if len(returns) == 0 {
 			t.warn("%s can't be reverted, because no rollout has deployed an earlier version of %s", environment, stackNames(left))
 		}
 	}
+
+	revert.Returns = append(revert.Returns, last...)
 	return revert, nil
 }
 
@@ -422,6 +430,9 @@ func (t *turn) deployReturn(ctx context.Context) error {
 	}
 	w.Options.ForceStatefulRecreation = planrisk.NeedsForce(shown.Stacks)
 	if len(t.j.Pending.Jobs) == 0 {
+		if err := t.reclaim(ctx, r); err != nil {
+			return err
+		}
 		t.emit(eventlog.Event{Type: eventlog.RevertStarted, Data: rollout.Data{Environment: r.Environment}, Version: r.To})
 	}
 	if _, err := t.runJob(ctx, job{key: key, work: w, approved: made}); err != nil {
