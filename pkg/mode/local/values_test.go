@@ -358,6 +358,26 @@ func TestACreateSendsTheValueThatWasJudgedUnlessItWaitsForAWriter(t *testing.T) 
 	}
 }
 
+func TestACreateIsNotRefusedForTheValueThatItsWriterReplaces(t *testing.T) {
+	a := &slotAccount{t: t}
+	a.Plane = openPlane(t, Options{Dir: t.TempDir(), WrapProvider: through(func(step string, req provider.Request, call func() (provider.Progress, error)) (provider.Progress, error) {
+		if step == "create" && req.LogicalID == "Writer" {
+			a.publish("Block", "10.0.1.0/24")
+		}
+		return call()
+	})})
+	subnet := func(block any) object {
+		return resource("AWS::EC2::Subnet", object{"VpcId": ref("Vpc"), "CidrBlock": block})
+	}
+	resources := object{"Vpc": resource("AWS::EC2::VPC", object{"CidrBlock": "10.0.0.0/16"}), "A": subnet("10.0.0.0/24")}
+	a.deploy(a.app(map[string]object{"App": resources}), runlog.ResultSucceeded)
+
+	resources["Writer"] = resource("Custom::Writer", object{"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:writer"})
+	resources["B"] = with(subnet(a.publish("Block", "10.0.0.0/24")), "DependsOn", "Writer")
+
+	a.deploy(a.app(map[string]object{"App": resources}), runlog.ResultSucceeded)
+}
+
 func TestACreateInANestedStackGetsWhatItsSiblingHasWritten(t *testing.T) {
 	a := newSlotAccount(t)
 	app := func(value string, readers object) *assembly.Assembly {

@@ -58,9 +58,11 @@ type ssmReader struct {
 // lead to further updates.
 func (c *comparison) computeWithSSMValues(ctx context.Context) (diag.Diagnostics, error) {
 	c.in.SSMValues = map[string]map[string]any{}
+	late := map[string]bool{}
 	for {
 		var diags diag.Diagnostics
 		c.result, diags = c.Compute(ctx, c.stack.StackRef, c.in)
+		c.addLateReaders(late)
 		readers := c.newSSMReaders()
 		if len(readers) == 0 {
 			return diags, nil
@@ -71,7 +73,19 @@ func (c *comparison) computeWithSSMValues(ctx context.Context) (diag.Diagnostics
 			return nil, err
 		}
 		for id, reader := range readers {
-			c.in.SSMValues[id] = c.ssmValuesOf(id, reader.properties, own)
+			c.in.SSMValues[id] = c.ssmValuesOf(id, reader.properties, own, late[id])
+		}
+	}
+}
+
+// addLateReaders adds to late the creates that wait for a possible writer of their parameters. It drops the values that an earlier round
+// has given them, when that writer was still unchanged.
+func (c *comparison) addLateReaders(late map[string]bool) {
+	followsWriter := c.writersFollowed()
+	for _, change := range c.result.Changes {
+		if id := change.LogicalID; change.Action == diff.ActionCreate && !late[id] && followsWriter(id) {
+			late[id] = true
+			delete(c.in.SSMValues, id)
 		}
 	}
 }
@@ -205,14 +219,15 @@ func (p *Stack) shownSSM() map[string]string {
 	return values
 }
 
-// ssmValuesOf returns diff.Input.SSMValues of one resource. A revert has pinned those of its version.
-func (c *comparison) ssmValuesOf(id string, properties map[string]any, own map[string]resolver.Written) map[string]any {
+// ssmValuesOf returns diff.Input.SSMValues of one resource. A revert has pinned those of its version. If the resource reads its parameters
+// late, their current values say nothing, so only a reference to a version is resolved.
+func (c *comparison) ssmValuesOf(id string, properties map[string]any, own map[string]resolver.Written, late bool) map[string]any {
 	awaited := map[string][]string{}
 	found := secrets.PlainReferencesWith(properties, func(at jsonvalue.Path, ref intrinsic.DynamicReference) (string, bool) {
 		read := c.plan.ssmReads[ref.Text]
 		w, written := c.earlier.Writes(c.stack, ref, own)
 		if !written || (ref.Version != "" && read.plain) {
-			return read.value, read.plain
+			return read.value, read.plain && (!late || ref.Version != "")
 		}
 		if !w.Known {
 			awaited[at.Key()] = append(awaited[at.Key()], ssmRefPrefix+ref.Name)
