@@ -116,6 +116,15 @@ func TestABlockIsFreeAfterASeparateDeploy(t *testing.T) {
 	w.succeeded(w.deployResources(overlapping, request.Options{}), conflictsAre())
 }
 
+func TestAFullVPCGetsTheAdviceToAddABlock(t *testing.T) {
+	w := newWorld(t)
+	halves := vpcWith(object{"A": subnetOf(ref("Vpc"), "10.0.0.0/17"), "B": subnetOf(ref("Vpc"), "10.0.128.0/17")})
+	w.succeeded(w.deployResources(halves, request.Options{}))
+
+	thirds := vpcWith(object{"A": subnetOf(ref("Vpc"), "10.0.0.0/17"), "C": subnetOf(ref("Vpc"), "10.0.128.0/18")})
+	w.failed(w.deployResources(thirds, request.Options{}), advises("AWS::EC2::VPCCidrBlock"))
+}
+
 func TestVPCsAreComparedByPhysicalID(t *testing.T) {
 	w, _ := subnetWorld(t)
 	byID := object{"B": subnetOf("vpc-1", "10.0.0.0/19")}

@@ -104,6 +104,9 @@ func (c *planning) checkConflicts(ctx context.Context) (diags diag.Diagnostics, 
 		if d != nil && (d.Severity == diag.Error || c.at.pass == deploymentPass) {
 			d.LogicalID = change.LogicalID
 			d.Origin = p.file.Display.Origins[change.LogicalID]
+			if slices.ContainsFunc(diags, func(earlier diag.Diagnostic) bool { return earlier.Next == d.Next && earlier.Severity == d.Severity }) {
+				d.Next = "" // One edit of a VPC shifts all of its subnets, and the advice for them is the same.
+			}
 			diags = append(diags, *d)
 		}
 	}
