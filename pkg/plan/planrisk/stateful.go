@@ -232,6 +232,9 @@ func (s surroundings) startsEmpty(c diff.Change) bool {
 // deletion says how a stateful resource is deleted under a DeletionPolicy or an UpdateReplacePolicy.
 func deletion(c diff.Change, policy string) string {
 	if policy == "Snapshot" && !c.SkipsSnapshot && resourcetype.Of(cmp.Or(c.OldType, c.Type)).SnapshotNameLen > 0 {
+		if option := resourcetype.BackupsOption(cmp.Or(c.OldType, c.Type)); option != "" {
+			return "deleted after a final snapshot, along with its automated backups unless " + option + " is false"
+		}
 		return "deleted after a final snapshot"
 	}
 	if c.OnlyIfEmpty {

@@ -32,7 +32,8 @@ func TestWhichChangesPutDataAtRisk(t *testing.T) {
 			want:    "is replaced: the app moves to a new, empty resource, and the old one stays in AWS"},
 		{name: "a possible replacement",
 			changes: changes{{Type: "AWS::RDS::DBCluster", Action: diff.ActionUpdate, MayReplace: true, Stateful: true, UpdateReplacePolicy: "Snapshot"}},
-			want:    "may be replaced: the app would move to a new, empty resource, and the old one would be deleted after a final snapshot", deletes: true},
+			want: "may be replaced: the app would move to a new, empty resource, and the old one would be deleted after a final snapshot, " +
+				"along with its automated backups unless DeleteAutomatedBackups is false", deletes: true},
 		{name: "a possible replacement under Retain",
 			changes: changes{{Type: table, Action: diff.ActionUpdate, MayReplace: true, Stateful: true, UpdateReplacePolicy: "Retain"}},
 			want:    "may be replaced: the app would move to a new, empty resource, and the old one would stay in AWS"},

@@ -45,6 +45,16 @@ func IsDeleteOption(typeName, property string) bool {
 	return slices.ContainsFunc(deleteOptions[typeName], func(option DeleteOption) bool { return option.Property == property })
 }
 
+// BackupsOption returns the property that can keep a type's automated backups after a delete, or "" if the type has none.
+func BackupsOption(typeName string) string {
+	for _, option := range deleteOptions[typeName] {
+		if option.Backups {
+			return option.Property
+		}
+	}
+	return ""
+}
+
 var (
 	finalSnapshot    = DeleteOption{Property: "FinalSnapshotName", Without: "no final snapshot is taken", LosesData: true, Snapshot: true}
 	automatedBackups = DeleteOption{Property: "DeleteAutomatedBackups", Default: "true", Without: "the automated backups are deleted", LosesData: true, Backups: true}
