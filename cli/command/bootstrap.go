@@ -241,6 +241,9 @@ func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (er
 	if err := in.keepNoRole(ctx, b.plane.States()); err != nil {
 		return err
 	}
+	if err := in.choosePolicies(ctx, b.plane.States()); err != nil {
+		return err
+	}
 	if err := in.findAssembly(ctx, inv); err != nil {
 		return err
 	}
@@ -313,6 +316,9 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 			return err
 		}
 		if err := in.keepNoRole(ctx, states); err != nil {
+			return err
+		}
+		if err := in.choosePolicies(ctx, states); err != nil {
 			return err
 		}
 		if err := in.findAssembly(ctx, inv); err != nil {
@@ -513,6 +519,23 @@ func (in *installation) keepNoRole(ctx context.Context, states *state.Store) err
 	return nil
 }
 
+// choosePolicies asks for the policies of a new execution role, before anything is built or created. states is nil if there is no state
+// bucket yet. A dry run then ends before it plans the role.
+func (in *installation) choosePolicies(ctx context.Context, states *state.Store) (err error) {
+	endsEarly := states == nil && in.f.change.DryRun
+	if in.f.NoRole || in.f.Destroy || len(in.f.Policies) > 0 || endsEarly {
+		return nil
+	}
+
+	if states != nil {
+		if hasRole, err := in.hasRoleStack(ctx, states); err != nil || hasRole {
+			return err
+		}
+	}
+	in.f.Policies, err = in.askPolicies(ctx)
+	return err
+}
+
 // hasRoleStack reports whether the execution role's stack has a state.
 func (in *installation) hasRoleStack(ctx context.Context, states *state.Store) (bool, error) {
 	refs, err := states.List(ctx)
@@ -530,14 +553,8 @@ func (in *installation) roleStack(ctx context.Context, plane plane.Plane) (*asse
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case in.f.Destroy && !recorded:
+	if in.f.Destroy && !recorded {
 		return nil, nil
-	case !in.f.Destroy && !recorded && len(in.f.Policies) == 0:
-		if in.f.Policies, err = in.askPolicies(ctx); err != nil {
-			return nil, err
-		}
-		in.warnOfMissingPermissions(ctx)
 	}
 	standby, err := in.chooseStandby(ctx, plane.States())
 	if err != nil {

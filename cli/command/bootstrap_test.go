@@ -67,6 +67,14 @@ func TestANewControlPlaneNeedsAChoiceOfItsExecutionRole(t *testing.T) {
 	}
 }
 
+func TestBootstrapAsksForThePoliciesBeforeItLooksForTheControlPlane(t *testing.T) {
+	_, out, errs := bootstrapIn(t, t.TempDir(), t.TempDir(), nil)
+
+	if !strings.Contains(errs, "the policies of the execution role are needed") {
+		t.Errorf("the first error is another one:\n%s%s", out, errs)
+	}
+}
+
 func TestSeveralControlPlanesCanShareARegion(t *testing.T) {
 	other := []string{"--plane", "other"}
 	policy := []string{"--execution-policy", "arn:aws:iam::aws:policy/PowerUserAccess"}
