@@ -2,6 +2,7 @@ package outdir
 
 import (
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -38,5 +39,36 @@ func TestOnlyNewAssetsThatWereNotKeptAreDiscarded(t *testing.T) {
 	want := []string{"asset.failed-building", "asset.kept", "asset.old", "manifest.json"}
 	if got := collections.Map(entries, os.DirEntry.Name); !slices.Equal(got, want) {
 		t.Errorf("the assembly has %q, want %q", got, want)
+	}
+}
+
+func TestWhatAKilledSynthesisHasStagedIsDiscarded(t *testing.T) {
+	dir := testfiles.Dir(t, map[string]string{"asset.old/index.py": ""})
+	if _, err := new(Staging).Begin(dir); err != nil {
+		t.Fatal(err)
+	}
+	testfiles.Write(t, dir, "asset.half/index.py", "")
+
+	if _, err := new(Staging).Begin(dir); err != nil {
+		t.Fatal(err)
+	}
+
+	if got := assetsIn(dir); !slices.Equal(got, []string{"asset.old"}) {
+		t.Errorf("the assembly has %q, want only asset.old", got)
+	}
+}
+
+func TestAnEmptyAssetIsStagedAgain(t *testing.T) {
+	dir := testfiles.Dir(t, map[string]string{"asset.file.txt": ""})
+	if err := os.Mkdir(filepath.Join(dir, "asset.empty"), 0o777); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := new(Staging).Begin(dir); err != nil {
+		t.Fatal(err)
+	}
+
+	if got := assetsIn(dir); !slices.Equal(got, []string{"asset.file.txt"}) {
+		t.Errorf("the assembly has %q, want only asset.file.txt", got)
 	}
 }
