@@ -98,14 +98,7 @@ func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly
 	}
 	opts.Output = app.Lease.Dir
 	opts.Standby = app.standby
-	if app.Watched() {
-		end, err := app.staging.Begin(opts.Output)
-		if err != nil {
-			return nil, err
-		}
-		defer end()
-	}
-	asm, err := app.runApp(ctx, command, opts, a.Meanwhile)
+	asm, err := app.runStaged(ctx, command, opts, a.Meanwhile)
 	if err != nil {
 		return nil, err
 	}

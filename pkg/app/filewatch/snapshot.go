@@ -78,16 +78,23 @@ type walker struct {
 	before  *snapshot
 	written map[string]bool
 	now     *snapshot
+	// onlyLists is true if the files get no digests.
+	onlyLists bool
 	// open has the resolved paths of the directories that are being read, and linked has those that a link has led to. The first ends a cycle,
 	// and the second keeps packages that link to each other from multiplying.
 	open, linked map[string]bool
 }
 
 func takeSnapshot(selected Files, before *snapshot, written map[string]bool) *snapshot {
-	w := walker{
-		selected: selected, before: before, written: written, open: map[string]bool{}, linked: map[string]bool{},
-		now: &snapshot{files: map[string]entry{}, dirs: map[string]entry{}, watched: map[string][]string{}, targets: map[string]bool{}},
-	}
+	return (&walker{selected: selected, before: before, written: written}).walk()
+}
+
+func (w *walker) walk() *snapshot {
+	selected := w.selected
+	w.open = map[string]bool{}
+	w.linked = map[string]bool{}
+	w.now = &snapshot{files: map[string]entry{}, dirs: map[string]entry{}, watched: map[string][]string{}, targets: map[string]bool{}}
+
 	var err error
 	if w.resolvedRoot, err = filepath.EvalSymlinks(selected.Root); err != nil {
 		w.await(selected.Root)
@@ -193,6 +200,10 @@ func (w *walker) file(path, resolved string) {
 	}
 	info, err := os.Stat(resolved)
 	if err != nil || !info.Mode().IsRegular() { // Opening a pipe would block.
+		return
+	}
+	if w.onlyLists {
+		w.now.files[path] = entry{info: info}
 		return
 	}
 	if was := w.before.files[path]; was.settled && sameWrite(was.info, info) && !w.written[resolved] {
