@@ -82,7 +82,7 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 	if f.Logs && !f.NoLogs && !f.change.DryRun {
 		w.logs = newWatchedLogs(inv)
 	}
-	w.loop = watchloop.Loop{Files: changes, Round: w.round, Idle: w.idle}
+	w.loop = watchloop.Loop{Files: watchloop.WithoutBytecode{Files: changes, Root: files.Root}, Round: w.round, Idle: w.idle}
 	return w.loop.Run(ctx)
 }
 
