@@ -63,6 +63,26 @@ func TestAHandlerGetsWhatItWasMeasuredToAccept(t *testing.T) {
 			`{"VpnTunnelOptionsSpecifications":[{"TunnelInsideCidr":"169.254.10.0/30"}],` + tags + `}`,
 		},
 		{
+			"a database is tagged without a rotation", "Lightsail::Database",
+			`{"RotateMasterUserPassword":true}`, `{"RotateMasterUserPassword":true,` + tags + `}`, `{}`, `{` + tags + `}`,
+		},
+		{
+			"a DocumentDB cluster is tagged without its password", "DocDB::DBCluster",
+			`{"MasterUserPassword":"p"}`, `{"MasterUserPassword":"p",` + tags + `}`, `{}`, `{` + tags + `}`,
+		},
+		{
+			"a location is tagged without its password", "DataSync::LocationSMB",
+			`{"User":"a","Password":"p"}`, `{"User":"a","Password":"p",` + tags + `}`, `{"User":"a"}`, `{"User":"a",` + tags + `}`,
+		},
+		{
+			"a hypervisor is renamed without its credentials", "BackupGateway::Hypervisor",
+			`{"Name":"a","Username":"u","Password":"p"}`, `{"Name":"b","Username":"u","Password":"p"}`, `{}`, `{"Name":"b"}`,
+		},
+		{
+			"another user comes with the password", "BackupGateway::Hypervisor",
+			`{"Username":"u","Password":"p"}`, `{"Username":"v","Password":"p"}`, `{}`, `{"Username":"v","Password":"p"}`,
+		},
+		{
 			"a cluster is tagged without its password", "Redshift::Cluster",
 			`{"MasterUserPassword":"p"}`, `{"MasterUserPassword":"p",` + tags + `}`, `{}`, `{` + tags + `}`,
 		},

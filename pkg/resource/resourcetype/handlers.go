@@ -126,6 +126,11 @@ func keeping(property, neededBy string) HandlerRules {
 	return HandlerRules{Source: resentValues, KeptIfOmitted: map[string]string{property: neededBy}}
 }
 
+// keepingMasterPassword is for a database whose handler may set the password again, or rotate it, whenever it gets one of these properties.
+var keepingMasterPassword = HandlerRules{
+	Source: resentValues, KeptIfOmitted: map[string]string{"MasterUserPassword": "", "RotateMasterUserPassword": ""},
+}
+
 const (
 	resentValues       = "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/write-only-properties.ts"
 	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
@@ -146,6 +151,7 @@ var handlerRules = map[string]HandlerRules{
 		Source: "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/cc-nested-create-only-patch.ts",
 		Resets: values{"WorkGroupConfiguration/EngineVersion/SelectedEngineVersion": "AUTO"},
 	},
+	"AWS::BackupGateway::Hypervisor": {Source: resentValues, KeptIfOmitted: map[string]string{"Password": "Host Username", "Username": "Host Password"}},
 	"AWS::Batch::ComputeEnvironment": {
 		Source:        resentValues,
 		KeptIfOmitted: map[string]string{"ReplaceComputeEnvironment": "ComputeResources", "UpdatePolicy": "ComputeResources"},
@@ -176,12 +182,17 @@ var handlerRules = map[string]HandlerRules{
 		Refused:       []RefusedValue{{"VoiceEnhancementConfigs", lacksEnhancementMode}},
 		KeptIfOmitted: map[string]string{"Password": ""}, // The source is resentValues.
 	},
-	"AWS::DataSync::LocationAzureBlob": keeping("AzureBlobSasConfiguration", "AzureBlobAuthenticationType CmkSecretConfig CustomSecretConfig"),
-	"AWS::DataSync::Task":              {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
-	"AWS::DMS::Endpoint":               keeping("Password", ""),
-	"AWS::DocDBElastic::Cluster":       keeping("AdminUserPassword", ""),
-	"AWS::EC2::NetworkInterface":       {Source: "https://github.com/go-to-k/cdkd/issues/7099", Ignored: []string{"PrivateIpAddresses"}},
-	"AWS::EC2::TrafficMirrorSession":   {Source: updateMeasurements, Ignored: []string{"NetworkInterfaceId"}},
+	"AWS::DataSync::LocationAzureBlob":     keeping("AzureBlobSasConfiguration", "AzureBlobAuthenticationType CmkSecretConfig CustomSecretConfig"),
+	"AWS::DataSync::LocationFSxONTAP":      keeping("Protocol", ""),
+	"AWS::DataSync::LocationFSxWindows":    keeping("Password", "CmkSecretConfig CustomSecretConfig Domain User"),
+	"AWS::DataSync::LocationObjectStorage": keeping("SecretKey", "AccessKey CmkSecretConfig CustomSecretConfig"),
+	"AWS::DataSync::LocationSMB":           keeping("Password", "AuthenticationType CmkSecretConfig CustomSecretConfig Domain User"),
+	"AWS::DataSync::Task":                  {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
+	"AWS::DMS::Endpoint":                   keeping("Password", ""),
+	"AWS::DocDB::DBCluster":                keepingMasterPassword,
+	"AWS::DocDBElastic::Cluster":           keeping("AdminUserPassword", ""),
+	"AWS::EC2::NetworkInterface":           {Source: "https://github.com/go-to-k/cdkd/issues/7099", Ignored: []string{"PrivateIpAddresses"}},
+	"AWS::EC2::TrafficMirrorSession":       {Source: updateMeasurements, Ignored: []string{"NetworkInterfaceId"}},
 	"AWS::EC2::Volume": {
 		Source: rejectedPatchesURL,
 		Refused: []RefusedValue{
@@ -219,6 +230,7 @@ var handlerRules = map[string]HandlerRules{
 		},
 	},
 	"AWS::Lambda::EventSourceMapping": {Source: rejectedPatchesURL, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
+	"AWS::Lightsail::Database":        keepingMasterPassword,
 	// A delivery to a log group is read with empty settings of S3, which only a delivery to a bucket accepts.
 	"AWS::Logs::Delivery": {
 		Source:  "https://github.com/go-to-k/cdkd/tree/1421f4ea/tests/integration/cc-to-sdk-reroute-common-types-12",
