@@ -53,3 +53,14 @@ func TestABundleLastsAsLongAsEachSynthesisUsesIt(t *testing.T) {
 		t.Error("an unused bundle was kept")
 	}
 }
+
+func TestTheLagOfADriveShowsInTheTimeOfTheBundle(t *testing.T) {
+	c, meta := newCall(t)
+	_, written := stateOf(c.path("out/index.js"))
+
+	for ahead, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, -time.Minute: 0} {
+		if got := lagOfDrive(c, meta, written.Add(ahead)); got != want {
+			t.Errorf("with a local clock that is %s ahead, the lag is %s, want %s", ahead, got, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/synth/internal/fifo"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
@@ -54,6 +55,8 @@ func (c *Cache) respond(dir, request string) string {
 	case request == "store":
 		var meta metafile
 		if text, err := input.File(filepath.Join(dir, "metafile"), limits.Document); err == nil && json.Unmarshal(text, &meta) == nil {
+			_, ended := stateOf(filepath.Join(dir, "metafile"))
+			call.began = call.began.Add(-lagOfDrive(call, meta, ended))
 			c.store(call, meta)
 		}
 		return ""
@@ -61,4 +64,15 @@ func (c *Cache) respond(dir, request string) string {
 		return "restored"
 	}
 	return "missing"
+}
+
+// lagOfDrive returns how far the clock of the project's drive is behind that of the temporary directory, as on a network drive. esbuild
+// writes its outputs to the first and its metafile to the second at the same moment, which is ended.
+func lagOfDrive(c call, meta metafile, ended time.Time) (lag time.Duration) {
+	for name := range meta.Outputs {
+		if state, written := stateOf(c.path(name)); state != "" {
+			lag = max(lag, ended.Sub(written))
+		}
+	}
+	return lag
 }
