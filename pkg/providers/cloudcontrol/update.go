@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/providers/internal/resets"
 	"github.com/slipway-cdk/slipway/pkg/resource/livemodel"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -91,6 +92,7 @@ func (p *Provider) afterEarlier(ctx context.Context, req provider.Request, live 
 // modelsOf returns the previous and the desired properties of an update. In a rollback, both lack the properties that AWS can't revert, so
 // those keep their live values. live is nil if the resource can't be read.
 func modelsOf(req provider.Request, live map[string]any) (previous, desired map[string]any) {
+	req = resets.Apply(req, live)
 	t := req.Schema()
 	previous = desiredModel(t, req.Previous)
 	desired = desiredModel(t, req.Properties)

@@ -63,7 +63,7 @@ func configurations() []configuration {
 		{"LoggingConfiguration", putLogging, dropLogging, get((*s3.Client).GetBucketLogging, "LoggingEnabled")},
 		{
 			"AccelerateConfiguration",
-			put((*s3.Client).PutBucketAccelerateConfiguration, "AccelerateConfiguration"), dropAcceleration,
+			put((*s3.Client).PutBucketAccelerateConfiguration, "AccelerateConfiguration"), nothing, // A removal arrives as its forced reset.
 			get((*s3.Client).GetBucketAccelerateConfiguration, ""),
 		},
 		{"NotificationConfiguration", putNotifications, dropNotifications, getNotifications},
@@ -138,17 +138,9 @@ func putAccess(ctx context.Context, c *call) error {
 		}
 	}
 	if c.Changed("PublicAccessBlockConfiguration") {
-		// Start with the default of a new bucket, which blocks all public access. The default is sent only in a rollback to a template
-		// without this property. An ordinary update that removes the property leaves the live setting unchanged.
-		// https://docs.aws.amazon.com/AmazonS3/latest/userguide/access-control-block-public-access.html
-		in := s3.PutPublicAccessBlockInput{Bucket: &c.PhysicalID, PublicAccessBlockConfiguration: &types.PublicAccessBlockConfiguration{
-			BlockPublicAcls: aws.Bool(true), BlockPublicPolicy: aws.Bool(true), IgnorePublicAcls: aws.Bool(true), RestrictPublicBuckets: aws.Bool(true),
-		}}
-		if c.Has("PublicAccessBlockConfiguration") {
-			in.PublicAccessBlockConfiguration = nil
-			if err := sdk.Into(c.Properties, &in, nil, "PublicAccessBlockConfiguration"); err != nil {
-				return err
-			}
+		in := s3.PutPublicAccessBlockInput{Bucket: &c.PhysicalID}
+		if err := sdk.Into(c.Properties, &in, nil, "PublicAccessBlockConfiguration"); err != nil {
+			return err
 		}
 		if _, err := c.Client.PutPublicAccessBlock(ctx, &in); err != nil && !deniedButAlreadySet(ctx, c, in, err) {
 			return err
@@ -293,14 +285,6 @@ func putLogging(ctx context.Context, c *call) error {
 
 func dropLogging(ctx context.Context, c *call) error {
 	_, err := c.Client.PutBucketLogging(ctx, &s3.PutBucketLoggingInput{Bucket: &c.PhysicalID, BucketLoggingStatus: new(types.BucketLoggingStatus)})
-	return err
-}
-
-// dropAcceleration suspends transfer acceleration, which can't be removed once it was enabled.
-func dropAcceleration(ctx context.Context, c *call) error {
-	_, err := c.Client.PutBucketAccelerateConfiguration(ctx, &s3.PutBucketAccelerateConfigurationInput{
-		Bucket: &c.PhysicalID, AccelerateConfiguration: &types.AccelerateConfiguration{Status: types.BucketAccelerateStatusSuspended},
-	})
 	return err
 }
 
