@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// The conformance cases can't remove these settings: they lie in a list, go only with another property, or no emulator has them.
+// The conformance cases can't remove these settings: they lie in a list, go only with another property, or no emulator has them. Nor can they see how a
+// request spells a value.
 func TestWhatAForcedResetSends(t *testing.T) {
 	const (
 		traced    = `{"RestApiId":"a","MethodSettings":[{"DataTraceEnabled":true,"LoggingLevel":"INFO","MetricsEnabled":true,"ThrottlingBurstLimit":5}]}`
@@ -23,12 +24,16 @@ func TestWhatAForcedResetSends(t *testing.T) {
 			"a method that has some defaults already", "ApiGateway::Stage", traced, throttled,
 			`{"methodSettings":{"*/*":{"dataTraceEnabled":true,"loggingLevel":"OFF","metricsEnabled":false}}}`, "dataTrace !loglevel !metrics",
 		},
+		{
+			"tracing, whose false the SDK omits", "StepFunctions::StateMachine", `{"RoleArn":"r","TracingConfiguration":{"Enabled":true}}`,
+			`{"RoleArn":"r"}`, `{}`, `"tracingConfiguration":{"enabled":false}`,
+		},
 		{"an instance's monitoring", "RDS::DBInstance", monitored, `{}`, availableInstance(interval), "MonitoringInterval=0 !MonitoringRoleArn"},
 		{"a cluster's monitoring", "RDS::DBCluster", monitored, `{}`, availableDBCluster(interval), "MonitoringInterval=0 !MonitoringRoleArn"},
 		{"a database without monitoring", "RDS::DBInstance", monitored, `{}`, availableInstance("<MonitoringInterval>0</MonitoringInterval>"), "!Modify"},
 		{
 			"a VPN endpoint", "EC2::ClientVpnEndpoint", `{"SplitTunnel":true,"DisconnectOnSessionTimeout":false}`, `{}`,
-			"<R><clientVpnEndpoint><item><splitTunnel>true</splitTunnel></item></clientVpnEndpoint></R>",
+			"<R><clientVpnEndpoint><item></item></clientVpnEndpoint></R>",
 			"SplitTunnel=false DisconnectOnSessionTimeout=true",
 		},
 	} {

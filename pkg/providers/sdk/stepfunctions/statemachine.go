@@ -66,7 +66,10 @@ func stateMachine() sdk.Kind[clients] {
 					} else {
 						values["RoleArn"] = c.Properties["RoleArn"]
 					}
-					return sdk.Err(sdk.Submit(ctx, c.Client.UpdateStateMachine, &in, values, nil))
+					if err := sdk.Into(values, &in, nil); err != nil {
+						return err
+					}
+					return sdk.Err(c.Client.UpdateStateMachine(ctx, &in, spellingOutTracing))
 				},
 			},
 			sdk.TagsBy(clients.TagResource, clients.UntagResource, "ResourceArn", sdk.ID),
