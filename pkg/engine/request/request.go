@@ -142,6 +142,8 @@ type Planned struct {
 	Slots []SlotHolder `json:"slots,omitempty"`
 	// Uncompared has the names of the stack and those of its nested stacks that the plan of the deployment could not compare.
 	Uncompared []string `json:"uncompared,omitempty"`
+	// Writers has the names of the shared settings that each nested stack may write, by the stack's name. Such stacks take turns.
+	Writers map[string][]string `json:"writers,omitempty"`
 	// KeptKeys has the encryption keys that are retained because data that stays in AWS needs them. It maps a key's physical ID to that data.
 	KeptKeys map[string]string `json:"keptKeys,omitempty"`
 	// Forecast is what the plan of the deployment knows about the values between stacks.

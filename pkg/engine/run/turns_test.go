@@ -1,9 +1,14 @@
 package run_test
 
 import (
+	"context"
+	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -52,6 +57,86 @@ func TestStacksThatWriteTheNotificationsOfABucketTakeTurns(t *testing.T) {
 	same(w, "the stacks that remove their notifications at once", 1, w.atOnce(removed))
 	w.atOnce(all("3"))
 	same(w, "the stacks that are destroyed at once", 2, w.atOnce(destroyed(all("3"))))
+}
+
+// writersAtOnce makes each request for notifications take half an hour. The function that it returns deploys or destroys an app, and returns
+// the largest number of requests that were open at the same time.
+func (w *world) writersAtOnce() func(app) int {
+	const takes = 30 * time.Minute
+	var mu sync.Mutex
+	var began []time.Time
+	for _, step := range []string{"create A", "create B", "delete A", "delete B"} {
+		w.cloud.script(step, script{takes: takes})
+	}
+	w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
+		if provider.IsCustom(req.Type) {
+			mu.Lock()
+			began = append(began, w.cloud.clk.Now())
+			mu.Unlock()
+		}
+		return do()
+	}
+
+	return func(a app) int {
+		began = nil
+		w.finish(w.submitApp(a))
+		most := 0
+		for _, at := range began {
+			open := slices.DeleteFunc(slices.Clone(began), func(other time.Time) bool { return other.After(at) || at.Sub(other) >= takes })
+			most = max(most, len(open))
+		}
+		return most
+	}
+}
+
+func TestTheWritersOfASettingInOneStackTakeTurns(t *testing.T) {
+	nest := func(w *world, s *appStack, id string, inner object) object {
+		kid, nested := w.nesting(resources(inner), nil, nil)
+		s.nested = collections.Merge(s.nested, map[string]request.Nested{id: nested["Kid"]})
+		return kid
+	}
+	a := notifying("uploads", false)
+	for name, c := range map[string]struct {
+		resources func(*world, *appStack) object
+		want      int
+	}{
+		"two resources": {func(*world, *appStack) object { return object{"A": a, "B": a} }, 1},
+		"two buckets":   {func(*world, *appStack) object { return object{"A": a, "B": notifying("reports", false)} }, 2},
+		"a resource and a nested stack": {func(w *world, s *appStack) object {
+			return object{"A": a, "Two": nest(w, s, "Two", object{"B": a})}
+		}, 1},
+		"two nested stacks that own their buckets": {func(w *world, s *appStack) object {
+			one, two := object{"A": notifying("uploads", true)}, object{"B": notifying("reports", true)}
+			return object{"One": nest(w, s, "One", one), "Two": nest(w, s, "Two", two)}
+		}, 2},
+		"two nested stacks": {func(w *world, s *appStack) object {
+			return object{"One": nest(w, s, "One", object{"A": a}), "Two": nest(w, s, "Two", object{"B": a})}
+		}, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			atOnce := w.writersAtOnce()
+			s := appStack{name: "App"}
+			s.template = resources(c.resources(w, &s))
+
+			same(w, "the creates at once", c.want, atOnce(deploying(s)))
+			same(w, "the deletes at once", c.want, atOnce(destroyed(deploying(s))))
+		})
+	}
+}
+
+func TestTwoCommandsCantWriteTheNotificationsOfABucketAtOnce(t *testing.T) {
+	w := newWorld(t)
+	subscribe := func(stack, bucket string) runlog.Header {
+		return w.finishOnly(w.submit(order{stack: stack, template: one("B", notifying(bucket, false))}))
+	}
+	first := w.pausedAt("A", order{template: one("A", notifying("uploads", false))})
+
+	w.failed(subscribe("Other", "uploads"), says("has claimed the notifications of a bucket (uploads)"))
+	w.succeeded(subscribe("Third", "reports"))
+
+	w.succeeded(w.finish(first))
+	w.succeeded(subscribe("Other", "uploads"))
 }
 
 func TestStacksThatManageTheirBucketsRunSideBySide(t *testing.T) {

@@ -107,6 +107,8 @@ type Request struct {
 	TwoPartName bool
 	// Yielding has the physical IDs of the stack's resources of this type that give up something unique in the same run, such as a priority.
 	Yielding []string
+	// Joined has the items that this resource attaches and that another resource of the app has attached already, such as a group's users.
+	Joined []string
 	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string
 	// AlsoRead lists further properties that Read must return in full. By default, Read skips a property that needs a separate API call,

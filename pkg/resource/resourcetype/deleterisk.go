@@ -11,7 +11,7 @@ import (
 // can empty a store are here too, because EmptiesIf and EmptiesIfTagged say when they do. Kubernetes manifests and Helm charts are missing
 // on purpose: they may have volumes.
 var harmlessDeletes = strings.Fields(`AWSCDK-EKS-FargateProfile AWSCDK-EKS-KubernetesObjectValue AWSCDK-EKS-KubernetesPatch AWSCDKCfnJson
-	AWSCDKCfnJsonStringify AWSCDKOpenIdConnectProvider CDKBucketDeployment CloudwatchLogResourcePolicy CrossAccountZoneDelegation
+	AWSCDKCfnJsonStringify AWSCDKOpenIdConnectProvider CDKBucketDeployment CloudwatchLogResourcePolicy
 	CrossRegionExportReader CrossRegionExportWriter CrossRegionStringParameterReader DeleteExistingRecordSet DescribeCognitoUserPoolClient
 	ECRAutoDeleteImages ElasticsearchAccessPolicy GluePartitionIndex LogRetention OpenSearchAccessPolicy S3AutoDeleteObjects
 	S3BucketNotifications S3ObjectCopy SyntheticsAutoDeleteUnderlyingResources Trigger UserPoolCloudFrontDomainName VpcRestrictDefaultSG`)
@@ -27,6 +27,9 @@ func DeleteRisk(typeName string, properties map[string]any) string {
 			return "" // Nothing delegates to a private zone.
 		}
 		return "its name servers are lost"
+	}
+	if typeName == zoneDelegation {
+		return "the subdomain is no longer delegated"
 	}
 	if IsInstance(typeName) {
 		return "the data on its volumes is lost"

@@ -1,6 +1,7 @@
 package resourcetype
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -28,4 +29,17 @@ func SharedSettingOf(typeName string, properties map[string]any) (SharedSetting,
 		return SharedSetting{Name: "the trust policy of a role", Global: true}, true
 	}
 	return SharedSetting{}, false
+}
+
+// SharedSettingTarget returns the name of the bucket or role that has the shared setting of a custom resource, or "" if it is not known.
+func SharedSettingTarget(properties map[string]any) string {
+	return strings.ToLower(cmp.Or(plainName(properties["BucketName"]), plainName(properties["roleName"])))
+}
+
+// plainName returns a name that is known and has neither a dynamic reference nor a redacted value, or else "".
+func plainName(value any) string {
+	if name, _ := value.(string); !strings.ContainsAny(name, "{*") {
+		return name
+	}
+	return ""
 }

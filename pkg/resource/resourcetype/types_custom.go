@@ -8,10 +8,12 @@ import (
 
 var customTypes = []Facts{
 	{Type: "Custom::AWSCDK-EKS-Cluster", ManagesStore: true},
+	{Type: "Custom::AWSCDK-EKS-HelmChart", Slots: []Slot{{Kind: "Helm release", On: "Release Namespace? ClusterName"}}},
 	{
 		Type: "Custom::CDKBucketDeployment", EmptiesIf: [2]string{"RetainOnDelete", "false"}, ContentOnly: true, ConfiguresOnly: true,
 		IdempotentHandler: true,
 	},
+	{Type: zoneDelegation, Slots: []Slot{{Kind: "delegation of a zone", On: "DelegatedZoneName ParentZoneId? ParentZoneName?", Global: true}}},
 	{Type: "Custom::CrossRegionExportReader", ConfiguresOnly: true},
 	{Type: "Custom::CrossRegionExportWriter", RecreatedOnExport: true, ConfiguresOnly: true, WritesParameters: true},
 	{Type: "Custom::DeleteExistingRecordSet", FreesName: true},
@@ -34,7 +36,19 @@ var customTypes = []Facts{
 	{Type: "Custom::VpcRestrictDefaultSG", RecreatedOnExport: true},
 }
 
-const bucketNotifications = "Custom::S3BucketNotifications"
+const (
+	bucketNotifications = "Custom::S3BucketNotifications"
+	zoneDelegation      = "Custom::CrossAccountZoneDelegation"
+)
+
+// NotifyingBucket returns the bucket of the CDK's custom resource for notifications, and whether its handler writes the bucket's whole
+// configuration. The bucket is "" for another type, or if it is not known.
+func NotifyingBucket(typeName string, properties map[string]any) (bucket string, managed bool) {
+	if typeName != bucketNotifications {
+		return "", false
+	}
+	return plainName(properties["BucketName"]), managesBucket(properties)
+}
 
 // managesBucket reports whether the CDK's handler for notifications writes the bucket's whole configuration, and clears it on a Delete.
 // For a bucket that the stack does not own, it adds its notifications to the existing ones.

@@ -18,6 +18,7 @@ var snsTypes = []Facts{
 		Type:         "AWS::SNS::Topic",
 		Name:         NameRule{Property: "TopicName", MaxLen: 256, FifoProperty: "FifoTopic"},
 		IDAttributes: []string{"TopicArn"},
+		InlineSlots:  []InlineSlot{{"Subscription", "AWS::SNS::Subscription", "TopicArn"}},
 		ARN:          ARN{"TopicArn", "sns", "{id}"},
 		Safeguards:   []Safeguard{retention("ArchivePolicy.MessageRetentionPeriod", "0")},
 		Removals: []Removal{

@@ -198,15 +198,8 @@ func canonical(typeName, property, value string, properties map[string]any) stri
 // are the Policies of a role and the rules of a security group.
 func Inline(region, typeName, physicalID string, properties map[string]any) []Slot {
 	var slots []Slot
-	for _, r := range resourcetype.Of(typeName).InlineSlots {
-		items, _ := properties[r.Property].([]any)
-		for _, item := range items {
-			if fields, ok := item.(map[string]any); ok {
-				fields = maps.Clone(fields)
-				fields[r.Target] = physicalID
-				slots = append(slots, Of(region, r.Like, fields)...)
-			}
-		}
+	for _, l := range inlineLinks(region, typeName, physicalID, properties) {
+		slots = append(slots, l.Slot)
 	}
 	return slots
 }

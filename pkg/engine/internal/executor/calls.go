@@ -42,7 +42,7 @@ type providerCall struct {
 
 // request returns the request of the current stage, which may be the delete of the old resource.
 func (c *providerCall) request() provider.Request {
-	return stageRequest(c.req, c.before, c.deleting, c.input.FinalSnapshot)
+	return withSharedLinks(stageRequest(c.req, c.before, c.deleting, c.input.FinalSnapshot), c.input.SharedLinks)
 }
 
 // callProvider calls the provider until the operation ends or the slice is over. It returns the operation for the caller to record. An

@@ -45,7 +45,7 @@ func startInTurn(ctx context.Context, c *providerCall) (provider.Progress, error
 	if c.byCloudControl {
 		defer parentlock.Take(ctx)()
 	}
-	return start(ctx, c.provider, c.input.Operation.Action, c.req)
+	return start(ctx, c.provider, c.input.Operation.Action, c.request())
 }
 
 // siblingRun is one provisioner's execution of the siblings of a wave.

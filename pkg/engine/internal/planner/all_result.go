@@ -34,6 +34,8 @@ type Deployment struct {
 
 	// accepted is request.Planned.Accepted for the runs of all stacks.
 	accepted []plan.Consent
+	// writers is request.Planned.Writers for the runs of all stacks.
+	writers map[string][]string
 	// keptKeys is request.Planned.KeptKeys for the runs of all stacks.
 	keptKeys map[string]string
 }
@@ -80,7 +82,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 
 // orderRuns decides what each stack waits for, and which assets a deploy publishes.
 func (d *deployment) orderRuns(ctx context.Context, result *Deployment) (err error) {
-	result.Turns = d.turns(ctx)
+	result.Turns, result.writers = d.turns(ctx)
 	others := OtherAccounts(d.req, d.plans)
 	if d.at.command != runlog.CommandDeploy {
 		result.Order, err = d.Exports.ReadersFirst(ctx, d.req.Stacks, others)
@@ -119,6 +121,7 @@ func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request,
 	own = d.Request.ForStack(runID, root, s)
 	own.Forecast = p.Forecast
 	own.KeptKeys = d.keptKeys
+	own.Writers = d.writers
 	if isDeploy {
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
 		own.Accepted = d.accepted

@@ -6,7 +6,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/claims"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -15,7 +17,7 @@ import (
 func (p *Stack) claims(req request.Request) []claims.Claim {
 	var list []claims.Claim
 	if p.slots.initial != nil {
-		list = p.slots.initial.claims()
+		list = append(p.slots.initial.claims(), p.slots.initial.settingClaims()...)
 	}
 	if req.Command == runlog.CommandRollback {
 		return list
@@ -70,6 +72,22 @@ func (s *stackSlots) claims() []claims.Claim {
 			c.Mode = claims.Own
 		}
 		list = append(list, c)
+	}
+	return list
+}
+
+// settingClaims returns the claims on the shared settings that the plan's requests to handlers write. They only keep other commands from
+// writing at the same time, so a failed run does not need them.
+func (s *stackSlots) settingClaims() (list []claims.Claim) {
+	for _, id := range slices.Sorted(maps.Keys(s.changes)) {
+		c := s.changes[id]
+		properties := s.propertiesSent(c)
+		setting, shared := resourcetype.SharedSettingOf(c.Type, properties)
+		if target := resourcetype.SharedSettingTarget(properties); shared && target != "" && sendsRequest(c) {
+			list = append(list, claims.Claim{
+				Key: "setting/" + runstore.Digest(setting.Name, target)[:32], Mode: claims.Share, Subject: setting.Name + " (" + target + ")", LogicalID: id,
+			})
+		}
 	}
 	return list
 }

@@ -75,6 +75,8 @@ type File struct {
 	Paths map[string]string `json:"paths,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other owners.
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
+	// SharedLinks has, by logical ID, the keys of the links that a resource gains or gives up and that another resource declares too.
+	SharedLinks map[string][]string `json:"sharedLinks,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.
 	Signals map[string]signals.Use `json:"signals,omitempty"`
 	// APIs is this stack's part of crossstack.Forecast.APIs.

@@ -206,6 +206,7 @@ var (
 	// The next two phases are also judged after errors.
 	ofSlots = phase[*deployment]{
 		{code: "slot_conflict", in: inDeployment | outermost, lenient: true, judge: pure((*deployment).checkHiddenSlotConflicts)},
+		{code: "slot_conflict", in: deploy | destroy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkNotifications)},
 	}
 	ofOmitted = phase[*deployment]{
 		{code: "managed_by_cloudformation", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkOmitted)},

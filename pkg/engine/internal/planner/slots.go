@@ -38,12 +38,17 @@ type stackSlots struct {
 	changes map[string]diff.Change
 	// holdings are ordered by logical ID.
 	holdings []holding
+	// deleted has the names of the resources that the plan deletes.
+	deleted map[string]bool
 }
 
 // holding is one slot of one resource.
 type holding struct {
 	request.SlotHolder
 	slot slot.Slot
+	// link is set if the slot is a resourcetype.Link. endDeleted is true if the plan deletes a resource that the link connects.
+	link       resourcetype.Link
+	endDeleted bool
 }
 
 func (h holding) arrives() bool {
@@ -66,20 +71,21 @@ func newStackSlots(ref addrs.StackRef, record *state.Record, wanted map[string]w
 			s.changes[c.LogicalID] = c
 		}
 	}
-	deleted := map[string]bool{}
+	s.deleted = map[string]bool{}
 	if record != nil {
 		for id, r := range record.Resources {
 			if _, stays := wanted[id]; !stays {
 				ids = append(ids, id)
 			}
 			if c := s.changes[id]; !c.Retain && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace) {
-				addNames(deleted, r)
+				addNames(s.deleted, r)
 			}
 		}
 	}
 	slices.Sort(ids)
 	for _, id := range ids {
-		s.add(id, deleted)
+		s.add(id, s.deleted)
+		s.addLinks(id)
 	}
 	return s
 }
@@ -160,9 +166,9 @@ func holdingOf(in addrs.StackRef, id string, sl slot.Slot, inline bool, r *state
 func keyOf(account string, sl slot.Slot) string { return runstore.Digest(account, sl.Key)[:32] }
 
 // NeedsSearch reports whether the plan depends on the owners in other stacks: it fills or empties a slot of a target that exists before
-// and after it.
+// and after it, or it may remove what they declare.
 func (s *stackSlots) NeedsSearch() bool {
-	return slices.ContainsFunc(s.holdings, s.concernsOthers)
+	return slices.ContainsFunc(s.holdings, s.concernsOthers) || slices.ContainsFunc(s.holdings, s.needsOtherEnds) || s.rewritesNotifications()
 }
 
 func (s *stackSlots) concernsOthers(h holding) bool {

@@ -25,7 +25,9 @@ type slotOutcome struct {
 	Edits []SlotEdit
 	// HeldBy maps the logical ID of each resource that must not be deleted to the name of its slot's new owner.
 	HeldBy map[string]string
-	Diags  diag.Diagnostics
+	// Links is File.SharedLinks.
+	Links map[string][]string
+	Diags diag.Diagnostics
 }
 
 // decision holds the intermediate results of Decide.
@@ -68,13 +70,14 @@ func (s *stackSlots) Decide(stored, planned []request.SlotHolder) slotOutcome {
 		d.release(held)
 		d.warnOfRivals(held)
 	}
+	d.shareLinks()
 	return d.slotOutcome
 }
 
 // note adds an owner of another stack. For a known owner, it merges the planned change with the data from the state.
 func (d *decision) note(h holding) {
 	if d.has(h.SlotHolder) {
-		d.announced[h.Key] = d.announced[h.Key] || h.leaves()
+		d.announced[h.Key] = d.announced[h.Key] || h.leaves() || (h.Inline && h.Change == request.SlotEmptied)
 		return
 	}
 	list := d.owners[h.Key]

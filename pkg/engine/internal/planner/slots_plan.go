@@ -132,6 +132,7 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 		outcome.Edits = append(outcome.Edits, renamed...)
 		if len(outcome.Edits) == 0 || round == slotRounds {
 			c.plan.file.Slots = edits
+			c.plan.file.SharedLinks = outcome.Links
 			showSlotEdits(&c.result, c.working.Persisted, edits, outcome.HeldBy)
 			c.reportSlots(outcome.Diags)
 			return nil
@@ -232,6 +233,7 @@ func (c *planning) keepHeldSlots(ctx context.Context) error {
 	p.slots.initial = newStackSlots(c.stack.StackRef, p.current, nil, p.View.Changes)
 	outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, p.slots.initial, c.slotSearch())
 	p.file.Slots = outcome.Edits
+	p.file.SharedLinks = outcome.Links
 	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	for i, op := range p.file.Plan.Operations {
 		if outcome.HeldBy[op.ID] != "" {
@@ -257,12 +259,13 @@ func (c *planning) keepHeldSlotsInReplay(ctx context.Context) error {
 	var deletes []diff.Change
 	for _, op := range p.file.Plan.Operations {
 		if undone, ok := p.file.Undone(op); ok && undone.Action == plan.ActionCreate && op.Action == plan.ActionDelete {
-			deletes = append(deletes, diff.Change{LogicalID: op.LogicalID, Action: diff.ActionDelete})
+			deletes = append(deletes, diff.Change{LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete})
 			delete(staying, op.LogicalID)
 		}
 	}
 	p.slots.initial = newStackSlots(c.stack.StackRef, rec, staying, deletes)
 	outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, p.slots.initial, c.slotSearch())
+	p.file.SharedLinks = outcome.Links
 	p.file.SlotsHeld = slices.Sorted(maps.Keys(outcome.HeldBy))
 	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	return err

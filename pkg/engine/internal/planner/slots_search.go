@@ -73,14 +73,21 @@ func ownersIn(ref addrs.StackRef, record *state.Record) (owners []request.SlotHo
 		for _, sl := range slotsOf(ref.Region, r) {
 			owners = append(owners, holdingOf(ref, id, sl, !slot.Occupies(r.ResourceType), r).SlotHolder)
 		}
+		if h, subscribes := subscriberOf(ref, id, r.ResourceType, r.ResolvedProperties()); subscribes {
+			owners = append(owners, h)
+		}
 	}
 	return owners
 }
 
-// slotsOf returns the slots that a deployed resource fills, including its inline ones.
+// slotsOf returns the slots that a deployed resource fills, including its inline ones and its links.
 func slotsOf(region string, r *state.Resource) []slot.Slot {
 	sent := r.ResolvedProperties()
-	return append(slot.Of(region, r.ResourceType, sent), slot.Inline(region, r.ResourceType, r.PhysicalID, sent)...)
+	slots := slot.Of(region, r.ResourceType, sent)
+	for _, l := range slot.LinksAndInline(region, r.ResourceType, r.PhysicalID, sent) {
+		slots = append(slots, l.Slot)
+	}
+	return slots
 }
 
 // Between returns the owners of the slots that concern one of the planned stacks and at least one other stack. changing is true if the

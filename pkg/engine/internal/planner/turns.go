@@ -4,11 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
@@ -25,10 +26,10 @@ func (set settingSet) add(typeName string, properties map[string]any) {
 	}
 }
 
-// turns returns the groups of stacks that must run one after another.
-func (d *deployment) turns(ctx context.Context) (groups [][]addrs.StackRef) {
-	if len(d.plans) < 2 {
-		return nil
+// turns returns the groups of stacks that must run one after another, and request.Planned.Writers.
+func (d *deployment) turns(ctx context.Context) (groups [][]addrs.StackRef, nested map[string][]string) {
+	if len(d.plans) == 0 || (len(withNested(d.plans)) == 1 && len(d.req.Stacks[0].Nested) == 0) {
+		return nil, nil
 	}
 	written := make([]settingSet, len(d.plans))
 	all := settingSet{}
@@ -63,13 +64,49 @@ func (d *deployment) turns(ctx context.Context) (groups [][]addrs.StackRef) {
 			writers[in] = append(writers[in], s.StackRef)
 		}
 	}
-	return slices.Collect(maps.Values(writers))
+	return slices.Collect(maps.Values(writers)), d.nestedWriters(all)
+}
+
+// anyBelow follows the name of a nested stack in request.Planned.Writers, and stands for the stacks that are nested in it.
+const anyBelow = "~*"
+
+// nestedWriters returns request.Planned.Writers. A stack that could not be planned may write all settings, as may those nested in it.
+func (d *deployment) nestedWriters(all settingSet) map[string][]string {
+	writers := map[string][]string{}
+	add := func(name string, set settingSet) {
+		for setting := range set {
+			writers[name] = collections.SortUnique(append(writers[name], setting.Name))
+		}
+	}
+
+	for _, p := range withNested(d.plans) {
+		written := settingSet{}
+		p.addWrittenSettings(written)
+		if p.isUndecided() {
+			written = all
+			add(p.View.Stack+anyBelow, all)
+		}
+		for inner := p; inner.parent != nil; inner = inner.parent {
+			add(inner.View.Stack, written)
+		}
+	}
+	return writers
+}
+
+// SettingsWrittenIn returns the names of the shared settings that the run of a nested stack may write.
+func SettingsWrittenIn(req request.Request, stack string) []string {
+	for name, settings := range req.Writers {
+		if outer, below := strings.CutSuffix(name, anyBelow); below && strings.HasPrefix(stack, outer+"~") {
+			return settings
+		}
+	}
+	return req.Writers[stack]
 }
 
 // addWrittenSettings adds the settings that the plan's requests to handlers write.
 func (p *Stack) addWrittenSettings(set settingSet) {
 	for _, c := range p.View.Changes {
-		if c.Action == diff.ActionNone || c.RecordOnly || (c.Action == diff.ActionDelete && c.Retain) {
+		if !sendsRequest(c) {
 			continue
 		}
 		desired, declared := p.desired[c.LogicalID]

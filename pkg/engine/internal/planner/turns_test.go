@@ -34,7 +34,8 @@ func TestStacksTakeTurnsWithinTheirAccountAndRegion(t *testing.T) {
 	add("1", "us-east-1", "OtherRegion", update)
 	add("2", "eu-west-1", "OtherAccount", update)
 	got := map[string][]string{}
-	for _, group := range d.turns(t.Context()) {
+	groups, _ := d.turns(t.Context())
+	for _, group := range groups {
 		for _, s := range group {
 			got[group[0].Name] = append(got[group[0].Name], s.Name)
 		}

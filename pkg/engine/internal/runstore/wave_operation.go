@@ -117,6 +117,8 @@ type OperationInput struct {
 	BalancedName bool     `json:"balancedName,omitempty"`
 	TwoPartName  bool     `json:"twoPartName,omitempty"`
 	Yielding     []string `json:"yielding,omitempty"`
+	// SharedLinks has the keys of the links that the operation adds or gives up, and that another resource declares too.
+	SharedLinks []string `json:"sharedLinks,omitempty"`
 	// NameEnd is the end of a new resource's generated name, and NameGeneration counts the resource's generated names.
 	NameEnd        string `json:"nameEnd,omitempty"`
 	NameGeneration int    `json:"nameGeneration,omitempty"`

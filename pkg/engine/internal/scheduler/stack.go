@@ -166,10 +166,11 @@ func (s *StackTurn) advance(ctx context.Context) (plan.Wave, error) {
 		if err := s.noticeStop(ctx); err != nil {
 			return plan.Wave{}, err
 		}
-		next := s.nextWave(plan.Options{
+		opts := plan.Options{
 			Concurrency: s.Request.Options.Concurrency, Now: s.Now(), Ahead: s.Ahead(), KeepGoing: s.Header.Command != runlog.CommandDeploy || s.Undo != nil,
 			Stop: s.Stop != nil, Delays: s,
-		})
+		}
+		next := s.oneWriterAtATime(ctx, s.nextWave(opts), opts)
 		if joined, err := s.joinFailure(ctx, next); err != nil {
 			return plan.Wave{}, err
 		} else if joined {

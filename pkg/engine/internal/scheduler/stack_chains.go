@@ -64,7 +64,7 @@ func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.
 	case planned.Action == plan.ActionCreate && current == nil:
 		ok = !planned.RunsCode() && !sharesSlots(planned.Type) && !s.changesAttributes(before) && s.export(planned, &link)
 	}
-	if !ok {
+	if !ok || s.writesSetting(planned.ID) {
 		return link, false
 	}
 	in, err := s.resolve(ctx, planned, true)
@@ -72,6 +72,7 @@ func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.
 		return link, false
 	}
 	in.Properties = nil
+	in.SharedLinks = s.sharedLinks(planned, in)
 	link.Op = planned.ID
 	link.Input, err = format.Marshal(in)
 	return link, err == nil
@@ -115,7 +116,7 @@ func (s *StackTurn) changesAttributes(planned plan.Operation) bool {
 	})
 }
 
-// sharesSlots reports whether the create of a type may turn out to need no provider. See joinSlot.
+// sharesSlots reports whether the create of a type depends on the other owners of its slots. See joinSlot and sharedLinks.
 func sharesSlots(typeName string) bool {
-	return slices.ContainsFunc(resourcetype.Of(typeName).Slots, func(sl resourcetype.Slot) bool { return sl.Shared })
+	return resourcetype.OnlyLinks(typeName) || slices.ContainsFunc(resourcetype.Of(typeName).Slots, func(sl resourcetype.Slot) bool { return sl.Shared })
 }

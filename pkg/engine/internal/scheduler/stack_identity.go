@@ -20,7 +20,7 @@ func (s *StackTurn) stillOwned(planned plan.Operation, deleted *state.Resource) 
 	if deleted == nil || strings.HasSuffix(planned.ID, plan.FirstSuffix) {
 		return false
 	}
-	if s.slotStillHeld(planned, deleted) || s.customStillUsed(planned, deleted) {
+	if s.slotStillHeld(planned, deleted) || s.linksStay(planned, deleted) || s.customStillUsed(planned, deleted) {
 		return true
 	}
 	if s.Header.Command == runlog.CommandDestroy {

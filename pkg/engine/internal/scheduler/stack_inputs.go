@@ -86,6 +86,7 @@ func (s *StackTurn) input(ctx context.Context, planned plan.Operation) (runstore
 	}
 	in, err := s.resolve(ctx, planned, false)
 	if err == nil {
+		in.SharedLinks = s.sharedLinks(planned, in)
 		s.inputs[planned.ID] = in
 	}
 	return in, err

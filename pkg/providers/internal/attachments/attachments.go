@@ -2,8 +2,8 @@
 // route tables to a gateway.
 //
 // An attachment has no tags, and the services return no error for a duplicate. Every operation therefore lists the attachments first, and
-// fails if an attachment that it would add already exists. Otherwise a later delete would remove an attachment that somebody else relies
-// on. CloudFormation, in contrast, accepts the duplicate.
+// fails if an attachment that it would add already exists, unless the app declares it elsewhere. Otherwise a later delete would remove an
+// attachment that somebody else relies on. CloudFormation, in contrast, accepts the duplicate.
 package attachments
 
 import (
@@ -93,7 +93,7 @@ func (s Set[C]) create(ctx context.Context, c *sdk.Call[C]) (string, error) {
 }
 
 func (s Set[C]) find(ctx context.Context, c *sdk.Call[C]) (sdk.Found, error) {
-	live, err := s.attached(ctx, c, s.links(c.Properties))
+	live, err := s.attached(ctx, c, s.unjoined(c, s.links(c.Properties)))
 	switch {
 	case err != nil || len(live) == 0:
 		return sdk.Found{}, err
@@ -103,6 +103,15 @@ func (s Set[C]) find(ctx context.Context, c *sdk.Call[C]) (sdk.Found, error) {
 	// Return no properties, so that the resource is accepted without being compared with the template. An interrupted create may have
 	// attached only some of the items.
 	return sdk.Found{ID: s.ID(c), Properties: map[string]any{}}, nil
+}
+
+// unjoined returns those of the links that no other resource of the app has attached.
+func (s Set[C]) unjoined(c *sdk.Call[C], links []link) []link {
+	var joined []link
+	for _, item := range c.Joined {
+		joined = append(joined, link{c.Text(s.Parent), item})
+	}
+	return s.without(links, joined)
 }
 
 func exists(l link) error {
@@ -123,8 +132,9 @@ func (s Set[C]) put(ctx context.Context, c *sdk.Call[C]) error {
 		// "taken" lists the new attachments that exist already. That is an error, unless an earlier attempt has completed this update. An
 		// update removes the old attachments last, so it is complete if all old attachments are gone and all new ones exist.
 		taken := s.without(live, drop)
-		if made := len(drop) > 0 && len(taken) == len(live) && len(taken) == len(add); len(taken) > 0 && !made {
-			return exists(taken[0])
+		made := len(drop) > 0 && len(taken) == len(live) && len(taken) == len(add)
+		if foreign := s.unjoined(c, taken); len(foreign) > 0 && !made {
+			return exists(foreign[0])
 		}
 		c.Note(checked, "yes")
 	}

@@ -1,0 +1,167 @@
+package slot
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+)
+
+// Link is a slot that a resource may fill while another resource fills it too: a resourcetype.Link, or an inline slot.
+type Link struct {
+	Slot
+	// Rule describes a resourcetype.Link. It is the zero value for an inline slot.
+	Rule resourcetype.Link
+	// Item is the item of the list that declares the link, or nil.
+	Item any
+
+	// property is the name of that list, and index is the item's position.
+	property string
+	index    int
+}
+
+// Links returns the links that a resource declares. physicalID is "" if it is not known. A link with an unknown value is left out.
+func Links(region, typeName, physicalID string, properties map[string]any) (links []Link) {
+	for _, r := range resourcetype.LinksOf(typeName) {
+		items := []any{nil}
+		if r.List != "" {
+			items = itemsOf(properties[r.List])
+		}
+
+		for i, item := range items {
+			if s, ok := linkOf(r, region, physicalID, properties, item); ok {
+				links = append(links, Link{Slot: s, Rule: r, Item: item, property: r.List, index: i})
+			}
+		}
+	}
+	return links
+}
+
+// LinksAndInline returns the links and the inline slots of a resource.
+func LinksAndInline(region, typeName, physicalID string, properties map[string]any) []Link {
+	return append(Links(region, typeName, physicalID, properties), inlineLinks(region, typeName, physicalID, properties)...)
+}
+
+func inlineLinks(region, typeName, physicalID string, properties map[string]any) (links []Link) {
+	for _, r := range resourcetype.Of(typeName).InlineSlots {
+		items, _ := properties[r.Property].([]any)
+		for i, item := range items {
+			fields, isObject := item.(map[string]any)
+			if !isObject {
+				continue
+			}
+
+			fields = maps.Clone(fields)
+			fields[r.Target] = physicalID
+			for _, s := range Of(region, r.Like, fields) {
+				links = append(links, Link{Slot: s, Item: item, property: r.Property, index: i})
+			}
+		}
+	}
+	return links
+}
+
+// itemsOf returns the items of a list, which may be in JSON text.
+func itemsOf(list any) (items []any) {
+	encoded, isText := list.(string)
+	if !isText {
+		items, _ = list.([]any)
+		return items
+	}
+
+	decoder := json.NewDecoder(strings.NewReader(encoded))
+	decoder.UseNumber()
+	if decoder.Decode(&items) != nil {
+		return nil
+	}
+	return items
+}
+
+// awsManaged is a part of the ARN of each AWS managed policy. No template declares such a policy, so only one end can attach it.
+const awsManaged = ":iam::aws:policy/"
+
+func linkOf(r resourcetype.Link, region, physicalID string, properties map[string]any, item any) (Slot, bool) {
+	s := Slot{Kind: r.Kind, Shared: true}
+	key := []string{r.Kind, region}
+	for _, name := range r.Values {
+		name, optional := strings.CutSuffix(name, "?")
+		part, _ := text(linkValue(name, physicalID, properties, item))
+		if (part == "" && !optional) || (r.InIAM && strings.Contains(part, awsManaged)) {
+			return s, false
+		}
+
+		s.Parts = append(s.Parts, part)
+		s.Secret = s.Secret || strings.Contains(part, redacted)
+		key = append(key, canonicalInLink(name, part))
+	}
+
+	s.Key = strings.Join(key, "\x00")
+	if r.InIAM {
+		s.Key = strings.ToLower(strings.Join(slices.Delete(key, 1, 2), "\x00"))
+	}
+	return s, true
+}
+
+// linkValue returns the value for an entry of resourcetype.Link.Values.
+func linkValue(name, physicalID string, properties map[string]any, item any) any {
+	switch path := strings.Split(name, "."); path[0] {
+	case resourcetype.LinkSelf:
+		return physicalID
+	case resourcetype.LinkItem:
+		value, _ := jsonvalue.Field(item, path[1:]...)
+		return value
+	}
+	return properties[name]
+}
+
+// canonicalInLink normalizes the fields of a Kubernetes object. All versions of an API group serve the same objects.
+func canonicalInLink(name, value string) string {
+	switch name {
+	case resourcetype.LinkItem + ".apiVersion":
+		return value[:strings.IndexByte(value, '/')+1]
+	case resourcetype.LinkItem + ".metadata.namespace":
+		return cmp.Or(value, "default")
+	}
+	return value
+}
+
+// WithoutLinks returns a copy of the properties without the list items that declare some of their links. A list that becomes empty is
+// left out.
+func WithoutLinks(properties map[string]any, links []Link) map[string]any {
+	dropped := map[string][]int{}
+	for _, l := range links {
+		if l.property != "" {
+			dropped[l.property] = append(dropped[l.property], l.index)
+		}
+	}
+
+	rest := maps.Clone(properties)
+	for property, indexes := range dropped {
+		var items []any
+		for i, item := range itemsOf(properties[property]) {
+			if !slices.Contains(indexes, i) {
+				items = append(items, item)
+			}
+		}
+
+		rest[property] = items
+		if len(items) == 0 {
+			delete(rest, property)
+		} else if _, isText := properties[property].(string); isText {
+			encoded, _ := json.Marshal(items) //nolint:errchkjson // they were decoded from JSON
+			rest[property] = string(encoded)
+		}
+	}
+	return rest
+}
+
+// Missing returns those of the links that are not among the others.
+func Missing(links, others []Link) []Link {
+	return slices.DeleteFunc(slices.Clone(links), func(l Link) bool {
+		return slices.ContainsFunc(others, func(other Link) bool { return l.Key == other.Key })
+	})
+}
