@@ -29,6 +29,10 @@ const (
 // IsStandalone reports whether the resource only declares the link, and is not one of its ends.
 func (l Link) IsStandalone() bool { return !slices.Contains(l.Values, LinkSelf) }
 
+// SkipsDelete reports whether a resource gets no delete request if all its links have to stay. IAM's resources get one without those
+// links instead. That changes nothing in AWS, and lets the sandbox drop its record of the resource.
+func (l Link) SkipsDelete() bool { return l.IsStandalone() && !l.InIAM }
+
 // These are the values of Link.Kind that several types share.
 const (
 	membership       = "membership in a group"

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -267,9 +268,9 @@ func (d *decision) refuse(h holding, summary, detail, next string) {
 	})
 }
 
-func (d *decision) warn(id, summary, detail, next string) {
+func (d *decision) warn(code, id, summary, detail, next string) {
 	d.Diags = append(d.Diags, diag.Diagnostic{
-		Severity: diag.Warning, Code: "slot_shared", Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next,
+		Severity: diag.Warning, Code: code, Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next,
 	})
 }
 
@@ -341,17 +342,29 @@ const document = "PolicyDocument"
 
 // restore handles the removal of one of two owners. The slot has the content of whichever was deployed last.
 func (d *decision) restore(h, next holding) {
-	if h.slot.Shared || next.arrives() || next.Resource == nil || reflect.DeepEqual(h.Resource.Properties[document], next.Resource.Properties[document]) {
+	if h.slot.Shared || next.arrives() || next.Resource == nil || reflect.DeepEqual(h.Resource.Properties[document], documentOf(next, h.slot)) {
 		return
 	}
 	switch {
 	case !d.has(next.SlotHolder) || next.Inline:
-		d.warn(h.LogicalID, "the policy of "+h.LogicalID+" may stay in force", "the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
+		d.warn(codes.NotInForce, h.LogicalID, "the policy of "+h.LogicalID+" may stay in force",
+			"the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
 			"Run "+tasks.DriftCommand(addrs.StackRef{Account: d.ref.Account, Region: next.Region, Name: next.Stack}, "--revert")+
 				" afterwards to restore the policy of "+next.LogicalID+".")
 	case !slices.Contains(next.Resource.UnsettledProperties, document):
 		d.Edits = append(d.Edits, SlotEdit{LogicalID: next.LogicalID, Rewrite: document})
 	}
+}
+
+// documentOf returns the content that a deployed owner has declared for a slot.
+func documentOf(owner holding, sl slot.Slot) any {
+	r := owner.Resource
+	for _, l := range slot.LinksAndInline(owner.Region, r.ResourceType, r.PhysicalID, r.Properties) {
+		if item, isObject := l.Item.(map[string]any); isObject && l.Same(sl) {
+			return item[document]
+		}
+	}
+	return r.Properties[document]
 }
 
 // warnOfRivals warns of an exclusive slot that has two deployed owners.
@@ -364,7 +377,8 @@ func (d *decision) warnOfRivals(held []holding) {
 			if other.Change != request.SlotKept || d.has(other.SlotHolder) && !other.Inline && other.LogicalID > h.LogicalID {
 				continue
 			}
-			d.warn(h.LogicalID, h.LogicalID+" and "+d.name(other)+" overwrite each other", "both are the "+h.slot.String()+", and only the one that was deployed last is in force",
+			d.warn("slot_shared", h.LogicalID, h.LogicalID+" and "+d.name(other)+" overwrite each other",
+				"both are the "+h.slot.String()+", and only the one that was deployed last is in force",
 				"Merge the two into one resource and remove the other. Removing one does not empty the slot.")
 			return
 		}

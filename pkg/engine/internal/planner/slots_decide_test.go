@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -86,6 +87,21 @@ func TestPoliciesOnSeveralQueues(t *testing.T) {
 		if (len(got.Diags) == 0) != (c.says == "") || c.says != "" && !strings.Contains(got.Diags[0].Summary, c.says) {
 			t.Errorf("%s: got %v, want %q", c.name, got.Diags, c.says)
 		}
+	}
+}
+
+func TestAPolicyThatMayStayInForceIsNotASuccess(t *testing.T) {
+	ref := addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
+	other := addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: "Other"}
+	recordOf := func(text string) *state.Record {
+		return &state.Record{Resources: map[string]*state.Resource{"Policy": {ResourceType: queuePolicy, Properties: on(text, "a")}}}
+	}
+
+	removal := newStackSlots(ref, recordOf("wide"), nil, []diff.Change{{LogicalID: "Policy", Action: diff.ActionDelete}})
+	got := removal.Decide(ownersIn(other, recordOf("narrow")), nil).Diags
+
+	if len(got) != 1 || got[0].Code != codes.NotInForce {
+		t.Errorf("got %v, want a warning with the code %s", got, codes.NotInForce)
 	}
 }
 

@@ -75,7 +75,9 @@ func (d *decision) shareLinks() {
 			d.Links = map[string][]string{}
 		}
 		d.Links[h.LogicalID] = append(d.Links[h.LogicalID], h.Key)
-		heldBy[h.LogicalID] = d.name(others[i])
+		if h.link.SkipsDelete() {
+			heldBy[h.LogicalID] = d.name(others[i])
+		}
 	}
 
 	for id, by := range heldBy {

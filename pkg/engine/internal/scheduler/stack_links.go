@@ -42,13 +42,14 @@ func (s *StackTurn) linksOf(r *state.Resource) []slot.Link {
 	return slot.LinksAndInline(s.Header.Stack.Region, r.ResourceType, r.PhysicalID, r.ResolvedProperties())
 }
 
-// linksStay reports whether a resource does nothing but declare links, all of which other resources declare too.
+// linksStay reports whether a resource does nothing but declare links, all of which other resources declare too, and so needs no
+// delete request.
 func (s *StackTurn) linksStay(planned plan.Operation, deleted *state.Resource) bool {
 	if !resourcetype.OnlyLinks(deleted.ResourceType) {
 		return false
 	}
 	links := s.linksOf(deleted)
-	return len(links) > 0 && !slices.ContainsFunc(links, func(l slot.Link) bool { return !s.linkStays(planned, l) })
+	return len(links) > 0 && !slices.ContainsFunc(links, func(l slot.Link) bool { return !l.Rule.SkipsDelete() || !s.linkStays(planned, l) })
 }
 
 // linkStays reports whether an operation has to leave a link that its resource gives up. An entry whose own operation is still to come
