@@ -32,10 +32,12 @@ func Apply(req provider.Request, live map[string]any) provider.Request {
 		}
 
 		now, _ := jsonvalue.Field(live, path...)
-		was, is := s.Old, s.Value
+		was := s.Old
+		is := s.Value
 		switch {
 		case now != nil && !needed(req, s, now, live):
-			was, is = now, now
+			was = now
+			is = now
 		case isDefault(req, s, s.Old):
 			was = nil // The template had the default, but AWS may not.
 		}
