@@ -175,7 +175,8 @@ func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (d
 // lacksMetadata reports whether a deploy has cfn-init metadata that the receiver has not got. Health checks can take the place of signals,
 // but nothing else configures the instances.
 func lacksMetadata(s stack, pos position) bool {
-	return pos.Warning != "" && s.wanted.Metadata != "" && pos.Action != actionDelete && !s.req.Undoing
+	configures := s.wanted.Metadata != "" && s.wanted.Metadata != "{}" // A resource that only signals has an empty object.
+	return pos.Warning != "" && configures && pos.Action != actionDelete && !s.req.Undoing
 }
 
 // changeResource runs one step of the wrapped provider.

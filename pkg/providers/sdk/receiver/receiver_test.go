@@ -301,7 +301,7 @@ func TestWithoutAReceiverTheCreateWarnsAndWaitsForHealthChecks(t *testing.T) {
 			}
 			return nil
 		}
-		progress, err := r.do(t, r.receiver.Create, "A", provider.Signals{Count: 1, Timeout: time.Minute})
+		progress, err := r.do(t, r.receiver.Create, "A", provider.Signals{Metadata: "{}", Count: 1, Timeout: time.Minute})
 		if err != nil || !strings.Contains(progress.Warning, want) || progress.Attributes[provider.SignalsAttribute] != nil || r.body != f.body {
 			t.Errorf("%s: got %+v, %v, and the stack is %s", want, progress, err, r.body)
 		}
