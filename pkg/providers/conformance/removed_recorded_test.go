@@ -55,11 +55,15 @@ var reallyDifferent = []string{
 	"AWS::ElasticLoadBalancingV2::LoadBalancer LoadBalancerAttributes", "AWS::Glue::Table TableInput", "AWS::IAM::ManagedPolicy Roles",
 	"AWS::IAM::ManagedPolicy Users", "AWS::IAM::Role PermissionsBoundary", "AWS::Lambda::EventSourceMapping BatchSize",
 	"AWS::Lambda::Function MemorySize", "AWS::Logs::LogGroup RetentionInDays", "AWS::SNS::Topic DisplayName", "AWS::SQS::Queue VisibilityTimeout",
+	"AWS::S3::Bucket AccelerateConfiguration",
 
 	// Another resource or the stack has added to these.
 	"AWS::EC2::SecurityGroup SecurityGroupIngress", "AWS::ElasticLoadBalancingV2::Listener Tags", "AWS::GuardDuty::ThreatEntitySet Tags",
 	"AWS::GuardDuty::TrustedEntitySet Tags", "AWS::IAM::Role Policies", "AWS::Logs::LogGroup ResourcePolicyDocument",
 	"AWS::S3::Bucket NotificationConfiguration",
+
+	// The record has a timestamp in a field that the property does not have.
+	"AWS::StepFunctions::StateMachine LoggingConfiguration",
 
 	// A removal sends another value than a new resource has.
 	"AWS::SQS::Queue MaximumMessageSize",
