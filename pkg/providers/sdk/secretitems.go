@@ -70,7 +70,9 @@ func (l SharedList) search(
 ) (found map[string]any, possible []map[string]any) {
 	for _, candidate := range live {
 		filled := maps.Clone(item)
-		sent, certain, complete := true, true, true
+		sent := true
+		certain := true
+		complete := true
 		for _, field := range l.hiddenFields(item) {
 			filled[field] = candidate[field]
 			isSame, isCertain := wasSent(ctx, []string{l.Property, strconv.Itoa(index), field}, Text(candidate[field]))

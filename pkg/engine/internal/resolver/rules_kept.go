@@ -72,7 +72,8 @@ func (p *parameters) inputsOfRule(name string) (used, conditions []string) {
 
 // hasChanged reports whether a parameter may have another value than in the last deploy, whose template is deployed.
 func (p *parameters) hasChanged(name string, deployed *template.Template, f *FactSet) bool {
-	now, was := p.t.Parameters[name], deployed.Parameters[name]
+	now := p.t.Parameters[name]
+	was := deployed.Parameters[name]
 	switch {
 	case now == nil: // It is a pseudo parameter.
 		return false

@@ -41,6 +41,7 @@ func NotReset(req provider.Request, defaults, live map[string]any) []string {
 		is, _ := jsonvalue.Field(req.Properties, path...)
 		now, _ := jsonvalue.Field(live, path...)
 		_, depends := reset.(resourcetype.Described)
+		depends = depends || resourcetype.Of(req.Type).Kept(dotted) // A setting that is both kept and reset has a condition.
 		if is == nil && !depends && differ(path, was, reset, r.compared) && r.covers(path, now, was) {
 			unapplied = append(unapplied, path[0])
 		}
