@@ -25,7 +25,7 @@ func (s *leakScanner) asConsole(read func(stackview.Reader, addrs.StackRef)) {
 	defer p.Close() //nolint:errcheck // the test only reads from the plane, so a close error loses nothing
 
 	states := p.States()
-	read(stackview.Reader{States: states, Log: p.Log(), Objects: states.Objects}, addrs.StackRef{Account: "000000000000", Region: "us-east-1", Name: "App"})
+	read(stackview.Reader{States: states, Log: p.Log(), Objects: states.Objects}, addrs.StackRef{Account: "123456789012", Region: "us-east-1", Name: "App"})
 }
 
 // sealedValues returns the values that the sidecar of App has sealed, in clear text, by the key of their resource. It searches the

@@ -141,15 +141,15 @@ func TestAParentsRollbackRestoresTheValueInANestedStack(t *testing.T) {
 			s.nested = templates
 			return []appStack{s}
 		}
-		w.succeeded(w.deployAll(parent(firstPassword, object{"Child": child})...))
+		w.succeeded(w.deployAll(parent(firstPassword, object{"Kid": child})...))
 
-		failing := parent(secondPassword, object{"Child": child, "Bad": with(topic(object{}), object{"DependsOn": "Child"})})
+		failing := parent(secondPassword, object{"Kid": child, "Bad": with(topic(object{}), object{"DependsOn": "Kid"})})
 		w.failed(w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: failing, options: request.Options{NoRollback: later}})))
 		if later {
 			w.succeeded(w.rollback())
 		}
 
-		w.hasIn("App~Child", "A", "DisplayName", "is "+firstPassword)
+		w.hasIn("App~Kid", "A", "DisplayName", "is "+firstPassword)
 		concealed(w)
 	}
 }

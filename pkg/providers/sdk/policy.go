@@ -89,7 +89,8 @@ func (p PolicyOn[C]) checkTargets(ctx context.Context, c *Call[C], targets []str
 
 	// Get must recognize a default policy, whichever document the template has.
 	reading := *c
-	reading.Properties, reading.Previous = nil, nil
+	reading.Properties = nil
+	reading.Previous = nil
 	for _, target := range targets {
 		policy, err := p.Get(ctx, &reading, target)
 		if err != nil {
