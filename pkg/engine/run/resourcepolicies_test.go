@@ -105,7 +105,7 @@ func TestAChangeThatTheSDKProviderCannotMakeGoesToCloudControl(t *testing.T) {
 	}
 }
 
-func TestARollingUpdateThatCloudControlLeavesOutIsNotInForce(t *testing.T) {
+func TestARollingUpdateThatCloudControlWouldLeaveOutIsRefused(t *testing.T) {
 	w := newWorld(t)
 	layered(w)
 	w.deploy(one("G", scalingGroup("one", object{})))
@@ -113,7 +113,8 @@ func TestARollingUpdateThatCloudControlLeavesOutIsNotInForce(t *testing.T) {
 
 	h := w.deploy(one("G", scalingGroup("two", rollingBy(object{}), "Context")))
 
-	w.partial(h, says("the UpdatePolicy is not followed"), calls("update G"))
+	w.failed(h, says("the instances would keep their old configuration"), calls())
+	w.succeeded(w.deploy(one("G", scalingGroup("two", object{}, "Context"))), calls("update G"))
 }
 
 func TestThePlanExplainsTheEffectOfAnUpdatePolicy(t *testing.T) {

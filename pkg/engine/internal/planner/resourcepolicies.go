@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcepolicy"
@@ -118,11 +117,13 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	}
 	desired := c.result.Desired[res.LogicalID]
 	if why := c.throughCloudControl(res, name, desired); why != "" {
-		report(diag.Warning, "the "+name+" is not followed", "the resource goes through Cloud Control, "+why, "")
-		if replaces := follow[resourcepolicy.RollingUpdate] != nil || follow[resourcepolicy.InstanceRefresh] != nil; replaces && changesLaunch(change) {
-			last := &diags[len(diags)-1]
-			last.Code = codes.NotInForce
-			last.Next = "The running instances keep their old configuration. After the deploy, start an instance refresh in Auto Scaling."
+		detail := "the resource goes through Cloud Control, " + why
+		replaces := follow[resourcepolicy.RollingUpdate] != nil || follow[resourcepolicy.InstanceRefresh] != nil
+		if replaces && changesLaunch(change) && fmt.Sprint(desired["MaxSize"]) != "0" {
+			report(diag.Error, "the "+name+" can't be followed, so the instances would keep their old configuration", detail,
+				"Remove the rolling update or the instance refresh from the UpdatePolicy, and deploy. Then start an instance refresh in Auto Scaling.")
+		} else {
+			report(diag.Warning, "the "+name+" is not followed", detail, "")
 		}
 		return diags
 	}
