@@ -311,6 +311,8 @@ func (d *decision) release(held []holding) {
 		case h.Change == request.SlotRemoved && next.Change == request.SlotCreated && !next.Inline:
 			d.HeldBy[id] = d.name(next) // it takes over the whole entry
 			return
+		case d.refuseLastingPolicy(h, next):
+			return // An edit would take the slot out of the state, and the next round would miss the error.
 		default:
 			kept, by = append(kept, h.slot), d.name(next)
 			d.restore(h, next)
@@ -340,13 +342,35 @@ func mayMoveUnseen(change diff.Change, s slot.Slot) bool {
 // document is the property with the content of those slots that can have two owners, because their services overwrite without an error.
 const document = "PolicyDocument"
 
-// restore handles the removal of one of two owners. The slot has the content of whichever was deployed last.
+// mayOutlast reports whether a slot may keep the content of an owner that leaves it to next. It has that of whichever was deployed last.
+func mayOutlast(h, next holding) bool {
+	return !h.slot.Shared && !next.arrives() && next.Resource != nil && !reflect.DeepEqual(h.Resource.Properties[document], documentOf(next, h.slot))
+}
+
+// canRewrite reports whether this stack's run can send the document of an owner again.
+func (d *decision) canRewrite(owner holding) bool { return d.has(owner.SlotHolder) && !owner.Inline }
+
+// refuseLastingPolicy reports the error if a deploy would forget a policy that may stay in force. A destroy has no template in which the
+// user could align the policies, and it may be part of a rollback, so it only gets the warning of restore.
+func (d *decision) refuseLastingPolicy(h, next holding) bool {
+	destroys := d.wanted == nil
+	if destroys || !next.remains() || d.canRewrite(next) || !mayOutlast(h, next) {
+		return false
+	}
+
+	d.refuse(h, "the policy of "+h.LogicalID+" might stay in force",
+		"the "+h.slot.String()+" would not be deleted, because "+d.name(next)+" holds it too, with another policy",
+		"First deploy "+h.LogicalID+" with the same policy document as "+d.name(next)+". Then repeat this deploy.")
+	return true
+}
+
+// restore handles the removal of one of two owners.
 func (d *decision) restore(h, next holding) {
-	if h.slot.Shared || next.arrives() || next.Resource == nil || reflect.DeepEqual(h.Resource.Properties[document], documentOf(next, h.slot)) {
+	if !mayOutlast(h, next) {
 		return
 	}
 	switch {
-	case !d.has(next.SlotHolder) || next.Inline:
+	case !d.canRewrite(next):
 		d.warn(codes.NotInForce, h.LogicalID, "the policy of "+h.LogicalID+" may stay in force",
 			"the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
 			"Run "+tasks.DriftCommand(addrs.StackRef{Account: d.ref.Account, Region: next.Region, Name: next.Stack}, "--revert")+
@@ -379,7 +403,7 @@ func (d *decision) warnOfRivals(held []holding) {
 			}
 			d.warn("slot_shared", h.LogicalID, h.LogicalID+" and "+d.name(other)+" overwrite each other",
 				"both are the "+h.slot.String()+", and only the one that was deployed last is in force",
-				"Merge the two into one resource and remove the other. Removing one does not empty the slot.")
+				"Give both the same, merged content, and deploy. Then remove one of them, which does not empty the slot.")
 			return
 		}
 	}

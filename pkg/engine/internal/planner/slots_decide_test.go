@@ -90,7 +90,37 @@ func TestPoliciesOnSeveralQueues(t *testing.T) {
 	}
 }
 
-func TestAPolicyThatMayStayInForceIsNotASuccess(t *testing.T) {
+func TestADeployDoesNotForgetAPolicyThatMayStayInForce(t *testing.T) {
+	ref := addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
+	other := addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: "Other"}
+	recordOf := func(properties map[string]any) *state.Record {
+		return &state.Record{Resources: map[string]*state.Resource{"Policy": {ResourceType: queuePolicy, Properties: properties}}}
+	}
+
+	for name, c := range map[string]struct {
+		deployed map[string]any
+		refused  bool
+	}{
+		"another policy":               {on("wide", "a"), true},
+		"another policy on two queues": {on("wide", "a", "b"), true},
+		"the same policy, as advised":  {on("narrow", "a"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			removal := newStackSlots(ref, recordOf(c.deployed), map[string]wantedSlot{}, []diff.Change{{LogicalID: "Policy", Action: diff.ActionDelete}})
+
+			got := removal.Decide(ownersIn(other, recordOf(on("narrow", "a"))), nil)
+
+			if got.Diags.HasErrors() != c.refused {
+				t.Errorf("got %v, want an error: %t", got.Diags, c.refused)
+			}
+			if len(got.Edits) > 0 {
+				t.Errorf("the edits %+v would hide the diagnostics", got.Edits)
+			}
+		})
+	}
+}
+
+func TestADestroyWarnsOfAPolicyThatMayStayInForce(t *testing.T) {
 	ref := addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
 	other := addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: "Other"}
 	recordOf := func(text string) *state.Record {
