@@ -142,7 +142,7 @@ func (p Provider) run(ctx context.Context, req provider.Request, pos position) (
 		if pos.Action == actionDelete {
 			return provider.Progress{Done: true, PhysicalID: req.PhysicalID, Warning: pos.Warning}, nil
 		}
-		if pos.Action == actionCreate && lacksMetadata(s, pos) {
+		if lacksMetadata(s, pos) {
 			return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: codeFailed, Message: pos.Warning, NoEffect: !req.Repeat}
 		}
 		pos.Phase = phaseResource
@@ -176,7 +176,7 @@ func (p Provider) changeReceiver(ctx context.Context, s stack, pos *position) (d
 // but nothing else configures the instances.
 func lacksMetadata(s stack, pos position) bool {
 	configures := s.wanted.Metadata != "" && s.wanted.Metadata != "{}" // A resource that only signals has an empty object.
-	return pos.Warning != "" && configures && pos.Action != actionDelete && !s.req.Undoing
+	return pos.Warning != "" && configures && !s.req.Undoing
 }
 
 // changeResource runs one step of the wrapped provider.
@@ -280,11 +280,7 @@ func (p Provider) giveUp(ctx context.Context, s stack, pos position, failure err
 // saves that metadata among the resource's attributes. A later delete or rollback needs it.
 func finished(s stack, pos position, progress provider.Progress) provider.Progress {
 	progress.PhysicalID = pos.PhysicalID
-	if lacksMetadata(s, pos) {
-		progress.NotInForce = progress.NotInForce.And(&provider.NotInForce{Reason: pos.Warning, Next: "Correct that, and deploy another change of the resource."})
-	} else {
-		progress.Warning = cmp.Or(pos.Warning, progress.Warning)
-	}
+	progress.Warning = cmp.Or(pos.Warning, progress.Warning)
 	if s.wanted.Metadata != "" && pos.Action != actionDelete && (pos.Warning == "" || s.req.Attributes[provider.SignalsAttribute] != nil) {
 		attributes := map[string]any{provider.SignalsAttribute: s.wanted.Metadata}
 		maps.Copy(attributes, progress.Attributes)

@@ -288,6 +288,25 @@ func TestWithoutAReceiverNoInstanceStartsThatNeedsItsMetadata(t *testing.T) {
 	}
 }
 
+func TestAnUpdateFailsWithoutAnEffectUntilItsMetadataIsServed(t *testing.T) {
+	r := newRig()
+	r.denied = true
+	changed := provider.Signals{Metadata: `{"Init":2}`}
+
+	_, err := r.do(t, r.receiver.Update, "A", changed)
+	if failure, _ := errors.AsType[*provider.Error](err); failure == nil || !failure.NoEffect {
+		t.Fatalf("the error is %v, want one without an effect", err)
+	}
+
+	r.denied = false
+	if _, err := r.do(t, r.receiver.Update, "A", changed); err != nil {
+		t.Fatal(err)
+	}
+	if served := string(entries(r.body)["A"].Metadata); !strings.Contains(served, `"Init":2`) {
+		t.Errorf("the receiver serves %s", served)
+	}
+}
+
 func TestWithoutAReceiverTheCreateWarnsAndWaitsForHealthChecks(t *testing.T) {
 	for want, f := range map[string]formation{
 		"cloudformation:CreateStack": {denied: true},
