@@ -21,14 +21,7 @@ func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[
 	if !replaces || !keeps || c.Creating() || shifted {
 		return c, nil
 	}
-	reading := *c
-	reading.Properties = collections.Merge(c.Previous)
-	reading.AlsoRead = f.Properties
-	live, err := m.read(ctx, &reading)
-	if m.errors.IsKind(err, provider.KindAccessDenied) {
-		c.Warn("the update may have reset settings that the template lacks, because they can't be read: " + m.errors.wrap(err).Message)
-		return c, nil
-	}
+	live, err := m.readBeforeReplacing(ctx, c, f)
 	if m.errors.IsKind(err, provider.KindNotFound) {
 		return c, nil // An earlier attempt may have moved the resource. If it is gone, the update says so.
 	}
@@ -58,6 +51,29 @@ func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[
 		}
 	}
 	return &merged, nil
+}
+
+// readBeforeReplacing reads the configuration that a facet is about to replace. Each update ends with an ordinary read, so a role that is
+// denied that read can't finish the update, and must not erase settings first. A denial of the additional calls only causes a warning.
+func (m *machine[C]) readBeforeReplacing(ctx context.Context, c *Call[C], f Facet[C]) (Live, error) {
+	reading := *c
+	reading.Properties = collections.Merge(c.Previous)
+	reading.AlsoRead = f.Properties
+	live, err := m.read(ctx, &reading)
+	if !m.errors.IsKind(err, provider.KindAccessDenied) {
+		return live, err
+	}
+
+	denial := *m.errors.wrap(err)
+	reading.AlsoRead = nil
+	live, err = m.read(ctx, &reading)
+	if m.errors.IsKind(err, provider.KindAccessDenied) {
+		denial.NoEffect = !c.Repeat && !c.pos.Written
+		return Live{}, &denial
+	}
+
+	c.Warn("the update may have reset settings that the template lacks, because they can't be read: " + denial.Message)
+	return live, err
 }
 
 // overlay applies the changes of a template to a live configuration.

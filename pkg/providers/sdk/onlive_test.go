@@ -1,8 +1,11 @@
 package sdk
 
 import (
+	"context"
+	"errors"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
@@ -21,5 +24,51 @@ func TestChangesAreAppliedToTheLiveConfiguration(t *testing.T) {
 		if got := o.object(nil, object(c.was), object(c.is), object(c.live)); !Same("", "", got, object(c.want)) {
 			t.Errorf("%s: got %v, want %s", name, got, c.want)
 		}
+	}
+}
+
+// updateWithDeniedReads changes the description of a rule that was disabled outside the app. It returns the rule's live properties.
+func updateWithDeniedReads(t *testing.T, denied func(*Call[*store]) bool) (map[string]any, error) {
+	t.Helper()
+	rule := &thing{properties: map[string]any{"Description": "old", "State": "DISABLED"}}
+	b := newBench(t, Kind[*store]{
+		Type: "AWS::Events::Rule",
+		Facets: []Facet[*store]{{Properties: []string{"Description", "State"}, Put: func(_ context.Context, c *Call[*store]) error {
+			rule.properties = c.Properties
+			return nil
+		}}},
+		Read: func(_ context.Context, c *Call[*store]) (Live, error) {
+			if denied(c) {
+				return Live{}, coded("AccessDenied")
+			}
+			return Live{Properties: rule.properties}, nil
+		},
+	})
+
+	req := update(map[string]any{"Description": "old"}, map[string]any{"Description": "new"})
+	req.Type = "AWS::Events::Rule"
+	_, err := b.runStep(b.p.Update, req)
+	return rule.properties, err
+}
+
+func TestAConfigurationThatCannotBeReadIsNotReplaced(t *testing.T) {
+	live, err := updateWithDeniedReads(t, func(*Call[*store]) bool { return true })
+
+	if failure, _ := errors.AsType[*provider.Error](err); failure == nil || !failure.NoEffect {
+		t.Errorf("the error is %v, want one without an effect", err)
+	}
+	if live["State"] != "DISABLED" {
+		t.Errorf("the rule is %v, want it to stay disabled", live)
+	}
+}
+
+func TestAnUpdateKeepsTheSettingsThatItMayRead(t *testing.T) {
+	live, err := updateWithDeniedReads(t, func(c *Call[*store]) bool { return len(c.AlsoRead) > 0 })
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if want := map[string]any{"Description": "new", "State": "DISABLED"}; !Same("", "", live, want) {
+		t.Errorf("the rule is %v, want %v", live, want)
 	}
 }
