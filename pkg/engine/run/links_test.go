@@ -9,6 +9,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -71,6 +73,29 @@ func linkKinds() map[string]linkKind {
 			object{"Protocol": "email", "Endpoint": "ops@example.com"}),
 		"a rule": inlineOrSeparate(resourceOfType("AWS::EC2::SecurityGroup", object{"GroupDescription": "d"}), "SecurityGroupIngress",
 			"AWS::EC2::SecurityGroupIngress", "GroupId", object{"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}),
+		"a lifecycle hook": inlineOrSeparate(resourceOfType("AWS::AutoScaling::AutoScalingGroup", object{"MinSize": "0", "MaxSize": "1"}),
+			"LifecycleHookSpecificationList", "AWS::AutoScaling::LifecycleHook", "AutoScalingGroupName",
+			object{"LifecycleHookName": "drain", "LifecycleTransition": "autoscaling:EC2_INSTANCE_TERMINATING"}),
+		"a volume": inlineOrSeparate(resourceOfType("AWS::EC2::Instance", object{"ImageId": "ami-1"}), "Volumes", "AWS::EC2::VolumeAttachment",
+			"InstanceId", object{"VolumeId": "vol-1", "Device": "/dev/sdf"}),
+		"an address": {object{"A": resourceOfType("AWS::EC2::EIP", object{})}, []linkForm{
+			{end: "A", marker: "InstanceId", properties: func(func(string) any) object { return object{"InstanceId": "i-1"} }},
+			{typeName: "AWS::EC2::EIPAssociation", marker: "InstanceId", properties: func(to func(string) any) object {
+				return object{"AllocationId": to("A"), "InstanceId": "i-1"}
+			}},
+		}},
+		"a capacity provider": {object{"A": resourceOfType("AWS::ECS::Cluster", object{})}, []linkForm{
+			{end: "A", marker: "CapacityProviders", properties: func(func(string) any) object { return object{"CapacityProviders": []any{"FARGATE"}} }},
+			{typeName: "AWS::ECS::ClusterCapacityProviderAssociations", marker: "CapacityProviders", properties: func(to func(string) any) object {
+				return object{"Cluster": to("A"), "CapacityProviders": []any{"FARGATE"}, "DefaultCapacityProviderStrategy": []any{}}
+			}},
+		}},
+		"a patch": handlerLink("Custom::AWSCDK-EKS-KubernetesPatch", "ApplyPatchJson",
+			object{"ClusterName": "c", "ResourceNamespace": "default", "ResourceName": "deployment/web", "ApplyPatchJson": "{}"}),
+		"a partition index": handlerLink("Custom::GluePartitionIndex", "IndexName", object{"DatabaseName": "d", "TableName": "t", "IndexName": "i"}),
+		"a log policy":      handlerLink("Custom::CloudwatchLogResourcePolicy", "Delete", object{"Delete": `{"parameters":{"policyName":"p"}}`}),
+		"a canary":          handlerLink("Custom::SyntheticsAutoDeleteUnderlyingResources", "CanaryName", object{"CanaryName": "c"}),
+
 		"a delegation":  handlerLink("Custom::CrossAccountZoneDelegation", "ParentZoneId", object{"ParentZoneId": "Z1", "DelegatedZoneName": "dev.example.com"}),
 		"a Helm chart":  handlerLink("Custom::AWSCDK-EKS-HelmChart", "Release", object{"ClusterName": "c", "Release": "r"}),
 		"a restriction": handlerLink("Custom::VpcRestrictDefaultSG", "DefaultSecurityGroupId", object{"DefaultSecurityGroupId": "sg-1"}),
@@ -126,6 +151,11 @@ func (k linkKind) app(fails bool, places ...linkPlace) []appStack {
 	}
 }
 
+// isExclusive reports whether a new resource of a type can neither be created while its link exists, nor take over another one's entry.
+func isExclusive(typeName string) bool {
+	return resourcetype.OnlyLinks(typeName) && resourcetype.LinksOf(typeName)[0].FailsIfPresent && !slot.Occupies(typeName)
+}
+
 // watchLink returns whether the link exists. As AWS's handlers do, a request adds what only its new properties have, and removes what only
 // its previous ones have, whoever else declares that.
 func (w *world) watchLink(k linkKind) *bool {
@@ -137,6 +167,10 @@ func (w *world) watchLink(k linkKind) *bool {
 	}
 	w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
 		mu.Lock()
+		if *exists && req.Previous == nil && isExclusive(req.Type) {
+			mu.Unlock()
+			return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, NoEffect: true, Message: "the link exists already"}
+		}
 		if now := declares(req.Properties); now != declares(req.Previous) {
 			if now && *exists && req.Type == "AWS::IAM::UserToGroupAddition" && req.Joined == nil {
 				w.Errorf("%s would fail, because the user is in the group already", req.LogicalID)
@@ -162,9 +196,13 @@ func TestALinkStaysInForceWhereverItsDeclarationMoves(t *testing.T) {
 					exists := w.watchLink(k)
 					w.succeeded(w.deployAll(k.app(false, from)...))
 
-					if from.stack == "Base" {
-						w.failed(w.deployAll(k.app(true, to)...))
-						same(w, "the link exists after a rollback", true, *exists)
+					w.failed(w.deployAll(k.app(true, to)...))
+					same(w, "the link exists after a rollback", true, *exists)
+
+					if from.form.end == "" && to.stack == "Base" && isExclusive(to.form.typeName) {
+						w.failed(w.deployAll(k.app(false, to)...))
+						same(w, "the link exists after a create that came before the delete", true, *exists)
+						return
 					}
 
 					w.succeeded(w.deployAll(k.app(false, to)...))
@@ -176,6 +214,77 @@ func TestALinkStaysInForceWhereverItsDeclarationMoves(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAPolicyCantMoveIntoItsRoleAndChangeAtOnce(t *testing.T) {
+	k := linkKinds()["an inline policy"]
+	other := object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Action": "s3:PutObject", "Resource": "*"}}}
+	changed := inlineOrSeparate(k.ends["A"].(object), "Policies", "AWS::IAM::RolePolicy", "RoleName", object{"PolicyName": "p", "PolicyDocument": other})
+	for _, from := range []linkPlace{k.places()[1], k.places()[3]} {
+		t.Run("from "+from.stack, func(t *testing.T) {
+			w := newWorld(t)
+			w.watchLink(k)
+			w.succeeded(w.deployAll(k.app(false, from)...))
+
+			w.failed(w.deployAll(changed.app(false, changed.places()[0])...), says("can't move into A and change in one deploy"))
+
+			w.succeeded(w.deployAll(k.app(false, k.places()[0])...))
+			w.succeeded(w.deployAll(changed.app(false, changed.places()[0])...))
+		})
+	}
+}
+
+func TestAStatementMovesIntoItsEventBusOnlyUnderAnotherID(t *testing.T) {
+	bus := func(sid string) object {
+		return one("Bus", resourceOfType("AWS::Events::EventBus", object{"Name": "orders", "Policy": object{"Statement": []any{object{"Sid": sid}}}}))
+	}
+	w := newWorld(t)
+	w.succeeded(w.deploy(resources(object{
+		"Bus":   resourceOfType("AWS::Events::EventBus", object{"Name": "orders"}),
+		"Grant": resourceOfType("AWS::Events::EventBusPolicy", object{"EventBusName": object{"Ref": "Bus"}, "StatementId": "shop"}),
+	})))
+
+	w.failed(w.deploy(bus("shop")), says("removing Grant would also remove a statement of Bus"))
+	w.succeeded(w.deploy(bus("shop2")))
+}
+
+func TestALinkCantMoveToAStackThatHidesItsValues(t *testing.T) {
+	w := newWorld(t)
+	w.strays = true
+	member := func(group any, user string) object {
+		return resourceOfType("AWS::IAM::UserToGroupAddition", object{"GroupName": group, "Users": []any{user}})
+	}
+	group := object{"Fn::GetAtt": []any{"Kid", "Outputs.Group"}}
+	stacks := func(version string, inOld, inNew object) []appStack {
+		inner := one("T", showing(version))
+		inner["Outputs"] = object{"Group": object{"Value": object{"Fn::GetAtt": []any{"T", "DisplayName"}}}}
+		kid, nested := w.nesting(inner, nil, nil)
+		return []appStack{
+			{name: "New", template: resources(collections.Merge(inNew, object{"Kid": kid})), nested: nested},
+			{name: "Old", template: resources(collections.Merge(inOld, object{"Filler": showing("x")}))},
+		}
+	}
+	w.succeeded(w.deployAll(stacks("1", object{"Link": member("admins", "ann")}, nil)...))
+
+	w.failed(w.deployAll(stacks("2", nil, object{"Moved": member(group, "ann")})...), says("might remove what Moved adds"))
+
+	w.succeeded(w.deployAll(stacks("admins", object{"Link": member("admins", "ann")}, nil)...))
+	w.succeeded(w.deployAll(stacks("admins", nil, object{"Moved": member(group, "ann")})...))
+
+	w.succeeded(w.deployAll(stacks("admins", object{"Link": member("devs", "ann")}, nil)...))
+	w.succeeded(w.deployAll(stacks("3", nil, object{"Unrelated": member(group, "bob")})...))
+}
+
+func TestANewSubscriberWaitsForTheOwnerOfItsBucket(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deployAll(subscriber("Base", "1", true)))
+	owner, worker := subscriber("Base", "2", true), subscriber("Worker", "1", false)
+
+	waiting := owner
+	waiting.dependsOn = []string{"Worker"}
+	w.failed(w.deployAll(worker, waiting), says("Base would erase the notifications of Worker"))
+
+	same(w, "the stacks at once", 1, w.atOnce(deploying(worker, owner)))
 }
 
 func TestALinkIsRemovedByTheLastStackThatDeclaresIt(t *testing.T) {

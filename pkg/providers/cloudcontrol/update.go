@@ -95,7 +95,7 @@ func modelsOf(req provider.Request, live map[string]any) (previous, desired map[
 	req = resets.Apply(req, live)
 	t := req.Schema()
 	previous = desiredModel(t, req.Previous)
-	desired = desiredModel(t, req.Properties)
+	desired = withOthersLinks(req, previous, desiredModel(t, req.Properties), live)
 
 	irreversible := resourcetype.HandlersOf(req.Type).Irreversible
 	if !req.Undoing || irreversible == nil {

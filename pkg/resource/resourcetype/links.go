@@ -9,6 +9,8 @@ type Link struct {
 	Kind string
 	// List is the property that has one item for each link, if there is one. It may be a list in JSON text.
 	List string
+	// Single is true if that property is not a list, but the only item.
+	Single bool
 	// Values identify the link. Each is the name of a property, LinkSelf, LinkItem, or LinkItem followed by the dot-separated path of a
 	// field. A "?" at the end marks an optional value.
 	Values []string
@@ -41,6 +43,8 @@ const (
 	groupAttachment  = "managed policy of a group"
 	lifecycleHook    = "lifecycle hook"
 	capacityProvider = "capacity provider of a cluster"
+	addressLink      = "association of an Elastic IP address"
+	volumeLink       = "attachment of a volume"
 )
 
 func iamLink(kind, list string, values ...string) Link {
@@ -56,7 +60,13 @@ var links = map[string][]Link{
 		Kind: lifecycleHook, List: "LifecycleHookSpecificationList", Values: []string{LinkSelf, LinkItem + ".LifecycleHookName"}, FailsIfPresent: true,
 	}},
 	"AWS::AutoScaling::LifecycleHook": {{Kind: lifecycleHook, Values: []string{"AutoScalingGroupName", "LifecycleHookName"}, FailsIfPresent: true}},
-	"AWS::ECS::Cluster":               {{Kind: capacityProvider, List: "CapacityProviders", Values: []string{LinkSelf, LinkItem}, FailsIfPresent: true}},
+	"AWS::EC2::EIP":                   {{Kind: addressLink, List: "InstanceId", Single: true, Values: []string{LinkSelf, LinkItem}, FailsIfPresent: true}},
+	"AWS::EC2::EIPAssociation":        {{Kind: addressLink, Values: []string{"AllocationId", "InstanceId"}, FailsIfPresent: true}},
+	"AWS::EC2::Instance": {{
+		Kind: volumeLink, List: "Volumes", Values: []string{LinkSelf, LinkItem + ".VolumeId", LinkItem + ".Device"}, FailsIfPresent: true,
+	}},
+	"AWS::EC2::VolumeAttachment": {{Kind: volumeLink, Values: []string{"InstanceId", "VolumeId", "Device"}, FailsIfPresent: true}},
+	"AWS::ECS::Cluster":          {{Kind: capacityProvider, List: "CapacityProviders", Values: []string{LinkSelf, LinkItem}, FailsIfPresent: true}},
 	"AWS::ECS::ClusterCapacityProviderAssociations": {{
 		Kind: capacityProvider, List: "CapacityProviders", Values: []string{"Cluster", LinkItem}, FailsIfPresent: true,
 	}},

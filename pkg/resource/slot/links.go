@@ -27,18 +27,45 @@ type Link struct {
 // Links returns the links that a resource declares. physicalID is "" if it is not known. A link with an unknown value is left out.
 func Links(region, typeName, physicalID string, properties map[string]any) (links []Link) {
 	for _, r := range resourcetype.LinksOf(typeName) {
-		items := []any{nil}
-		if r.List != "" {
-			items = itemsOf(properties[r.List])
-		}
-
-		for i, item := range items {
+		for i, item := range linkItems(r, properties) {
 			if s, ok := linkOf(r, region, physicalID, properties, item); ok {
 				links = append(links, Link{Slot: s, Rule: r, Item: item, property: r.List, index: i})
 			}
 		}
 	}
 	return links
+}
+
+// linkItems returns one item for each link that the properties declare in a given way.
+func linkItems(r resourcetype.Link, properties map[string]any) []any {
+	if r.List == "" || r.Single {
+		return []any{properties[r.List]}
+	}
+	return itemsOf(properties[r.List])
+}
+
+// MayDeclare reports whether a new resource has a link with a Placeholder that could turn out to be the link known.
+func MayDeclare(typeName string, properties map[string]any, known Slot) bool {
+	for _, r := range resourcetype.LinksOf(typeName) {
+		if r.Kind != known.Kind {
+			continue
+		}
+		for _, item := range linkItems(r, properties) {
+			pending, differs := false, false
+			for i, name := range r.Values {
+				name = strings.TrimSuffix(name, "?")
+				value := linkValue(name, "", properties, item)
+				_, unknown := value.(Placeholder)
+				part, _ := text(value)
+				pending = pending || unknown
+				differs = differs || (!unknown && canonicalInLink(name, part) != canonicalInLink(name, known.Parts[i]))
+			}
+			if pending && !differs {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // LinksAndInline returns the links and the inline slots of a resource.
@@ -118,8 +145,13 @@ func linkValue(name, physicalID string, properties map[string]any, item any) any
 	return properties[name]
 }
 
-// canonicalInLink normalizes the fields of a Kubernetes object. All versions of an API group serve the same objects.
+// canonicalInLink normalizes a value. The physical ID of an Elastic IP address stands for its allocation ID, and all versions of a
+// Kubernetes API group serve the same objects.
 func canonicalInLink(name, value string) string {
+	if i := strings.Index(value, "|eipalloc-"); i >= 0 {
+		return value[i+1:]
+	}
+
 	switch name {
 	case resourcetype.LinkItem + ".apiVersion":
 		return value[:strings.IndexByte(value, '/')+1]
@@ -158,6 +190,21 @@ func WithoutLinks(properties map[string]any, links []Link) map[string]any {
 	}
 	return rest
 }
+
+// WithLinks returns a copy of the properties with the list items that declare further links.
+func WithLinks(properties map[string]any, links []Link) map[string]any {
+	all := map[string]any{}
+	maps.Copy(all, properties)
+	for _, l := range links {
+		if l.property != "" && !l.Rule.Single {
+			all[l.property] = append(slices.Clip(itemsOf(all[l.property])), l.Item)
+		}
+	}
+	return all
+}
+
+// Property returns the name of the list that declares the link, or "".
+func (l Link) Property() string { return l.property }
 
 // Missing returns those of the links that are not among the others.
 func Missing(links, others []Link) []Link {

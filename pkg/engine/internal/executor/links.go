@@ -18,6 +18,7 @@ func withSharedLinks(req provider.Request, keys []string) provider.Request {
 		return slices.DeleteFunc(links, func(l slot.Link) bool { return !slices.Contains(keys, l.Key) })
 	}
 
+	req.SharedLinks = keys
 	wanted := shared(req.Properties)
 	req.Previous = slot.WithoutLinks(req.Previous, slot.Missing(shared(req.Previous), wanted))
 	for _, l := range wanted {

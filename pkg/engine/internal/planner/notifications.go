@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -79,6 +80,65 @@ func (d *deployment) subscribers() (all []request.SlotHolder) {
 	return all
 }
 
+// outermostIndex returns the index of the plan that has a stack of an account, or -1. It is also -1 if a stack has errors.
+func (d *deployment) outermostIndex(account, region, name string) int {
+	if len(d.plans) != len(d.req.Stacks) {
+		return -1
+	}
+	root := addrs.Outermost(addrs.StackRef{Account: account, Region: region, Name: name})
+	return slices.IndexFunc(d.req.Stacks, func(s request.Stack) bool { return s.Account == account && s.Region == region && s.Name == root.Name })
+}
+
+// orderSubscribers makes the stack of a new subscriber wait for the stack that rewrites the bucket's notifications, unless that one has to
+// wait for it.
+func (d *deployment) orderSubscribers() {
+	for _, h := range d.subscribers() {
+		for _, s := range d.initialSlots() {
+			if h.Change != request.SlotCreated || !s.rewrites(h.Key) {
+				continue
+			}
+			owner := d.outermostIndex(s.ref.Account, s.ref.Region, s.ref.Name)
+			subscriber := d.outermostIndex(s.ref.Account, h.Region, h.Stack)
+			if owner < 0 || subscriber < 0 || owner == subscriber {
+				continue
+			}
+
+			order, _ := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
+			ownerID, subscriberID := order[owner].ID(), order[subscriber].ID()
+			if !resolver.DependsOn(order, ownerID, subscriberID) && !resolver.DependsOn(order, subscriberID, ownerID) {
+				d.plans[subscriber].Reads = append(d.plans[subscriber].Reads, ownerID)
+			}
+		}
+	}
+}
+
+// rewrites reports whether the plan writes the whole notification configuration of the bucket with the given subscriberKey.
+func (s *stackSlots) rewrites(key string) bool {
+	for _, c := range s.changes {
+		bucket, managed := resourcetype.NotifyingBucket(c.Type, s.propertiesSent(c))
+		if managed && sendsRequest(c) && subscriberKey(s.ref.Account, bucket) == key {
+			return true
+		}
+	}
+	return false
+}
+
+// writeOrder reports whether the request of a bucket's owner, which may be a delete, precedes that of a new subscriber in another stack.
+type writeOrder func(owner addrs.StackRef, subscriber request.SlotHolder, deletes bool) bool
+
+// writesFirst is the writeOrder of the deployment.
+func (d *deployment) writesFirst(owner addrs.StackRef, subscriber request.SlotHolder, deletes bool) bool {
+	i := d.outermostIndex(owner.Account, owner.Region, owner.Name)
+	k := d.outermostIndex(owner.Account, subscriber.Region, subscriber.Stack)
+	if i < 0 || k < 0 || i == k {
+		return true // The deployment fails anyway, or the template orders its nested stacks.
+	}
+
+	order, cleanups := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
+	_, deferred := cleanups[order[i].ID()]
+	return resolver.DependsOn(order, order[k].ID(), order[i].ID()) && (!deletes || !deferred)
+}
+
 // checkNotifications refuses the requests that would erase the notifications of a subscriber.
 func (d *deployment) checkNotifications() (diags diag.Diagnostics) {
 	subscribers := d.subscribers()
@@ -88,14 +148,14 @@ func (d *deployment) checkNotifications() (diags diag.Diagnostics) {
 		}
 		for _, c := range p.View.Changes {
 			if sendsRequest(c) && c.Leftover == "" {
-				diags = append(diags, p.slots.initial.refuseErasure(c, subscribers)...)
+				diags = append(diags, p.slots.initial.refuseErasure(c, subscribers, d.writesFirst)...)
 			}
 		}
 	}
 	return diags
 }
 
-func (s *stackSlots) refuseErasure(c diff.Change, subscribers []request.SlotHolder) diag.Diagnostics {
+func (s *stackSlots) refuseErasure(c diff.Change, subscribers []request.SlotHolder, first writeOrder) diag.Diagnostics {
 	deletes := c.Action == diff.ActionDelete
 	bucket, managed := resourcetype.NotifyingBucket(c.Type, s.propertiesSent(c))
 	if bucket == "" || (!managed && !deletes) || s.deleted[bucket] {
@@ -108,7 +168,7 @@ func (s *stackSlots) refuseErasure(c diff.Change, subscribers []request.SlotHold
 		case other.Key != key:
 			return false
 		case !s.has(other):
-			return managed && other.Change != request.SlotCreated
+			return managed && (other.Change != request.SlotCreated || !first(s.ref, other, deletes))
 		}
 		comesLater := !deletes && other.Change == request.SlotCreated && s.dependsOn(other.LogicalID, c.LogicalID)
 		return !comesLater

@@ -50,6 +50,7 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 	if d.sharing.changing {
 		orderSharers(d.req, d.plans)
 	}
+	d.orderSubscribers()
 	if err := d.judge(ctx, ofSlots); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ type wantedSlot struct {
 	// Spelled has the dynamic references in place of those values.
 	Spelled      map[string]any
 	Dependencies []string
-	// ConstructPath is set only for a resource that occupies slots.
+	// ConstructPath is set only for a resource that occupies slots or only declares links.
 	ConstructPath string
 	// ReadsNested is true if the resource depends on a nested stack that is deployed. The outputs of that stack are unknown while it is
 	// updated, although they usually stay the same.

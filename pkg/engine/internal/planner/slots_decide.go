@@ -72,6 +72,7 @@ func (s *stackSlots) Decide(stored, planned []request.SlotHolder) slotOutcome {
 		d.warnOfRivals(held)
 	}
 	d.shareLinks()
+	d.refuseUnsafeMoves()
 	return d.slotOutcome
 }
 

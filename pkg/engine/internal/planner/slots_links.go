@@ -98,8 +98,10 @@ func (d *decision) sharesLink(h, other holding) bool {
 	switch {
 	case other.Change == request.SlotKept:
 		return h.slot.Shared // Of two owners of a policy, either may have written the content.
+	case h.arrives() && !isLink:
+		return other.leaves() && !d.has(other.SlotHolder) // The run finds an owner in this stack itself.
 	case h.arrives():
-		return repeatable && other.Change == request.SlotEmptied
+		return (repeatable || h.Change == request.SlotAdded) && other.Change == request.SlotEmptied
 	case other.arrives() && d.has(other.SlotHolder) && slices.Contains(d.wanted[other.LogicalID].Dependencies, h.LogicalID):
 		return false // It adds the link afterwards. If the run failed in between, a link that had stayed would have no owner.
 	case other.arrives():

@@ -60,7 +60,7 @@ func (d *deployment) initialSlots() (initial []*stackSlots) {
 }
 
 func (d *deployment) checkHiddenSlotConflicts() diag.Diagnostics {
-	return hiddenSlotConflicts(d.sharing.initial)
+	return append(hiddenSlotConflicts(d.sharing.initial), hiddenLinkConflicts(d.sharing.initial)...)
 }
 
 // orderSharers makes stacks that create the same shared slot run one after the other.
@@ -174,7 +174,7 @@ func (c *comparison) wantedSlots() map[string]wantedSlot {
 
 		r := c.template.Resources[id]
 		w := wantedSlot{Type: r.Type, Properties: properties, Spelled: redactedIn(c.result, id), Dependencies: c.result.Dependencies[id]}
-		if slot.Occupies(r.Type) {
+		if slot.Occupies(r.Type) || resourcetype.OnlyLinks(r.Type) {
 			w.Properties, w.ConstructPath = maps.Clone(properties), from.of(id).ConstructPath
 			w.ReadsNested = slices.ContainsFunc(w.Dependencies, func(on string) bool {
 				return resourcetype.IsStack(workingstate.TypeOf(workingstate.Entry(c.working.Persisted, on)))

@@ -1,0 +1,104 @@
+package planner
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/slot"
+)
+
+// This file refuses the moves of a declaration that could lose what it declares.
+
+// refuseUnsafeMoves reports the inline policies and the statements of event buses that can't move in one deploy.
+func (d *decision) refuseUnsafeMoves() {
+	for _, h := range d.holdings {
+		_, quota := resourcetype.InlinePolicyQuota(h.slot.Kind)
+		switch {
+		case h.Inline && h.arrives() && quota > 0:
+			d.refuseChangedPolicy(h)
+		case h.slot.Kind == "AWS::Events::EventBusPolicy" && h.leaves() && !d.changes[h.LogicalID].Retain:
+			d.refuseMovedStatement(h)
+		}
+	}
+}
+
+// refuseChangedPolicy refuses a policy that moves into its role, user or group with another document. A rollback can leave the policy in
+// place, but no operation of it would write the old document.
+func (d *decision) refuseChangedPolicy(h holding) {
+	want := d.wanted[h.LogicalID]
+	var wanted any
+	for _, l := range slot.LinksAndInline(d.ref.Region, want.Type, workingstate.Entry(d.record, h.LogicalID).PhysicalID, want.Properties) {
+		if l.Same(h.slot) {
+			wanted, _ = jsonvalue.Field(l.Item, document)
+		}
+	}
+
+	for _, old := range d.rivals(h) {
+		if old.leaves() && old.Resource != nil && !reflect.DeepEqual(wanted, old.Resource.ResolvedProperties()[document]) {
+			d.refuse(h, "the policy of "+d.name(old)+" can't move into "+h.LogicalID+" and change in one deploy",
+				"a rollback could not restore the document of the "+h.slot.String(),
+				"Give the policy another name. Or move it with its deployed document in one deploy, and change the document in the next.")
+			return
+		}
+	}
+}
+
+// refuseMovedStatement refuses the removal of an AWS::Events::EventBusPolicy if the Policy of its bus has a statement with the same ID.
+func (d *decision) refuseMovedStatement(h holding) {
+	if len(h.slot.Parts) < 2 {
+		return // No template declares the default bus.
+	}
+	sid, busName := h.slot.Parts[0], h.slot.Parts[1]
+	hasSid := func(statement any) bool {
+		found, _ := jsonvalue.Field(statement, "Sid")
+		return found == sid
+	}
+
+	for _, id := range slices.Sorted(maps.Keys(d.wanted)) {
+		bus := workingstate.Entry(d.record, id)
+		if bus == nil || bus.ResourceType != "AWS::Events::EventBus" || bus.PhysicalID != busName {
+			continue
+		}
+		statement, _ := jsonvalue.Field(d.wanted[id].Properties, "Policy", "Statement")
+		statements, _ := statement.([]any)
+		if hasSid(statement) || slices.ContainsFunc(statements, hasSid) {
+			d.refuse(h, "removing "+h.LogicalID+" would also remove a statement of "+id, "both have the statement "+sid+" of the event bus "+busName,
+				"Give the statement in the Policy of "+id+" another Sid.")
+		}
+	}
+}
+
+// hiddenLinkConflicts reports each new resource that may declare a link which another stack of the deployment removes, if an output of a
+// nested stack hides whether it does. Other unknown values usually belong to new resources, which have no links yet.
+func hiddenLinkConflicts(planned []*stackSlots) (diags diag.Diagnostics) {
+	for _, s := range planned {
+		for _, id := range slices.Sorted(maps.Keys(s.wanted)) {
+			want := s.wanted[id]
+			if !want.ReadsNested || workingstate.Entry(s.record, id) != nil {
+				continue
+			}
+			for _, from := range planned {
+				i := slices.IndexFunc(from.holdings, func(old holding) bool {
+					removed := old.Change == request.SlotEmptied && !old.endDeleted && !from.changes[old.LogicalID].Retain
+					return removed && old.link.Kind != "" && slot.MayDeclare(want.Type, want.Properties, old.slot)
+				})
+				if i < 0 || from == s || from.ref.Account != s.ref.Account {
+					continue
+				}
+				old := from.holdings[i]
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Error, Stack: s.ref.Name, LogicalID: id, Summary: s.name(old) + " might remove what " + id + " adds",
+					Detail: "it gives up the " + old.slot.String() + ", and the values of " + id + " are not known before the deploy",
+					Next:   "Deploy the changes of the nested stacks of " + s.ref.Name + " first. Add " + id + " and change " + s.name(old) + " in the next deploy.",
+				})
+			}
+		}
+	}
+	return diags
+}

@@ -1,0 +1,12 @@
+package slot
+
+import "testing"
+
+func TestAnAddressAndItsAssociationDeclareTheSameLink(t *testing.T) {
+	address := Links("eu-west-1", "AWS::EC2::EIP", "192.0.2.1|eipalloc-1", map[string]any{"InstanceId": "i-1"})
+	association := Links("eu-west-1", "AWS::EC2::EIPAssociation", "", map[string]any{"AllocationId": "eipalloc-1", "InstanceId": "i-1"})
+
+	if !address[0].Same(association[0].Slot) {
+		t.Errorf("the keys %q and %q differ", address[0].Key, association[0].Key)
+	}
+}
