@@ -100,3 +100,9 @@ func LinksOf(typeName string) []Link { return links[typeName] }
 
 // OnlyLinks reports whether the resources of a type do nothing but declare links.
 func OnlyLinks(typeName string) bool { return slices.ContainsFunc(links[typeName], Link.IsStandalone) }
+
+// IsEventBus reports whether a type is the event bus, whose Policy has statements that separate resources can declare too.
+func IsEventBus(typeName string) bool { return typeName == "AWS::Events::EventBus" }
+
+// IsBusStatement reports whether a type declares one statement of an event bus's policy.
+func IsBusStatement(typeName string) bool { return typeName == "AWS::Events::EventBusPolicy" }

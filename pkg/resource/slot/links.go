@@ -51,7 +51,7 @@ func MayDeclare(typeName string, properties map[string]any, known Slot) bool {
 			continue
 		}
 		for _, item := range linkItems(r, properties) {
-			pending, differs := false, false
+			var pending, differs bool
 			for i, name := range r.Values {
 				name = strings.TrimSuffix(name, "?")
 				value := linkValue(name, "", properties, item)

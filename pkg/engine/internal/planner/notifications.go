@@ -104,7 +104,8 @@ func (d *deployment) orderSubscribers() {
 			}
 
 			order, _ := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
-			ownerID, subscriberID := order[owner].ID(), order[subscriber].ID()
+			ownerID := order[owner].ID()
+			subscriberID := order[subscriber].ID()
 			if !resolver.DependsOn(order, ownerID, subscriberID) && !resolver.DependsOn(order, subscriberID, ownerID) {
 				d.plans[subscriber].Reads = append(d.plans[subscriber].Reads, ownerID)
 			}

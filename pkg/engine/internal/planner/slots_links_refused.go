@@ -22,7 +22,7 @@ func (d *decision) refuseUnsafeMoves() {
 		switch {
 		case h.Inline && h.arrives() && quota > 0:
 			d.refuseChangedPolicy(h)
-		case h.slot.Kind == "AWS::Events::EventBusPolicy" && h.leaves() && !d.changes[h.LogicalID].Retain:
+		case resourcetype.IsBusStatement(h.slot.Kind) && h.leaves() && !d.changes[h.LogicalID].Retain:
 			d.refuseMovedStatement(h)
 		}
 	}
@@ -54,7 +54,8 @@ func (d *decision) refuseMovedStatement(h holding) {
 	if len(h.slot.Parts) < 2 {
 		return // No template declares the default bus.
 	}
-	sid, busName := h.slot.Parts[0], h.slot.Parts[1]
+	sid := h.slot.Parts[0]
+	busName := h.slot.Parts[1]
 	hasSid := func(statement any) bool {
 		found, _ := jsonvalue.Field(statement, "Sid")
 		return found == sid
@@ -62,7 +63,7 @@ func (d *decision) refuseMovedStatement(h holding) {
 
 	for _, id := range slices.Sorted(maps.Keys(d.wanted)) {
 		bus := workingstate.Entry(d.record, id)
-		if bus == nil || bus.ResourceType != "AWS::Events::EventBus" || bus.PhysicalID != busName {
+		if bus == nil || !resourcetype.IsEventBus(bus.ResourceType) || bus.PhysicalID != busName {
 			continue
 		}
 		statement, _ := jsonvalue.Field(d.wanted[id].Properties, "Policy", "Statement")
