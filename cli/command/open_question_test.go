@@ -164,7 +164,7 @@ func TestSavingTheModeDoesNotHideTheUsersSettings(t *testing.T) {
 
 func TestTheControlPlaneIsPreviewedWithItsCodeBucketAndRole(t *testing.T) {
 	asm := planeAssembly(t)
-	env, output := newcomer{}.environment(t, "3\nn\n")
+	env, output := newcomer{}.environment(t, "3\narn:aws:iam::aws:policy/PowerUserAccess\nn\n")
 	env.packagedAssembly = asm
 	code := Run(t.Context(), env, []string{"deploy"})
 	for _, part := range []string{"state bucket", "code bucket", "execution role slipway-", "the control plane consists of", "nothing was created"} {

@@ -92,7 +92,7 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 			Destructive: []change{
 				{
 					Stack: "Data", Name: "Database", LogicalID: "Database", Type: "AWS::RDS::DBInstance", Action: "delete", Destructive: true,
-					Data: "It is deleted after a final snapshot.",
+					Data: "It is deleted after a final snapshot, along with its automated backups unless DeleteAutomatedBackups is false.",
 				},
 				{
 					Stack: "Data", Name: "Table", LogicalID: "Table", Action: "replace", Destructive: true,
