@@ -297,15 +297,6 @@ func (c moveCase) check(t *testing.T, kind holderKind) {
 	w.expect(0, unattended)
 }
 
-// withDefaultEgress also expects a gain of a security group that is left without an egress rule that the plan knows to be for it.
-func (m grantMove) withDefaultEgress(c moveCase) moveCase {
-	isForHolder := func(g declaredGrant) bool { return g.holderID() == "Holder" && g.expression == "" }
-	if m.from == asInlineEgress && !slices.ContainsFunc(c.after.grants, isForHolder) {
-		c.broadens = append([]string{"Holder"}, c.broadens...)
-	}
-	return c
-}
-
 func TestAGrantThatOnlyMovesIsNoGainInEveryForm(t *testing.T) {
 	t.Parallel()
 	for i, moveName := range slices.Sorted(maps.Keys(grantMoves)) {
@@ -313,7 +304,7 @@ func TestAGrantThatOnlyMovesIsNoGainInEveryForm(t *testing.T) {
 		cases := m.cases()
 		for j, caseName := range slices.Sorted(maps.Keys(cases)) {
 			if sample.Has(t, i+j, len(grantMoves)) {
-				t.Run(moveName+" with "+caseName, func(t *testing.T) { m.withDefaultEgress(cases[caseName]).check(t, m.holderKind) })
+				t.Run(moveName+" with "+caseName, func(t *testing.T) { cases[caseName].check(t, m.holderKind) })
 			}
 		}
 	}

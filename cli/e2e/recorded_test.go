@@ -53,7 +53,14 @@ func TestDeploysEndAsOnRealAccounts(t *testing.T) {
 				"Outputs": object{"Fn::ForEach::Each": []any{"Name", []any{"Alpha", "Beta"}, object{"${Name}Out": object{"Value": object{"Fn::Sub": "${Name}-value"}}}}},
 			}}, command.ExitDone, "BetaOut = Beta-value", "Warning",
 		},
-		{"a route that an API gets", []object{api("First", "a"), api("Second", "b")}, command.ExitDone, "SUCCEEDED", "Warning"},
+		{
+			// The new deployment also has the old path, which only the cleanup deletes. CloudFormation reports a success all the same.
+			"a route that an API gets", []object{api("First", "a"), api("Second", "b")}, command.ExitPartial, "Deploy the same stacks again", "FAILED",
+		},
+		{
+			"a route that an API gets, with the advised second deploy",
+			[]object{api("First", "a"), api("Second", "b"), api("Second", "b")}, command.ExitDone, "SUCCEEDED", "Warning",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			in, text, code := newInProcess(t, ""), "", 0

@@ -106,7 +106,7 @@ func TestTheJudgeOfDataNoticesWhatWasNotShown(t *testing.T) {
 		{w.withApp(app("weak"), "", "deploy", "--all"), nil},
 		{w.withApp(app("weak+table.rekeyed"), "", "deploy", "--all"), []string{"a reader has moved to another table in deploy"}},
 		{
-			[]string{"destroy", "Events", "--from-state"},
+			[]string{"destroy", "Events", "--from-state", "--exclusively"},
 			[]string{"a queue has lost its contents in destroy", "a stack uses a deleted resource after destroy"},
 		},
 	} {

@@ -76,7 +76,8 @@ func (a ccAPI) CreateResource(ctx context.Context, in *cloudcontrol.CreateResour
 
 		// After any other error, Slipway leaves a resource with a custom name to the user, because it may be somebody else's.
 		_, logicalID, _ := strings.Cut(t.owner, "/")
-		if t.remnant && name != "" && !strings.Contains(name, "-"+logicalID) {
+		isCustomName := name != "" && (strings.Contains(name, "-fixed") || !strings.Contains(name, "-"+logicalID))
+		if t.remnant && isCustomName {
 			r.code = "NotStabilized"
 		}
 		return nil

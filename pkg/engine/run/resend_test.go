@@ -61,7 +61,7 @@ func TestAStatefulDependentThatIsGoneIsNamedAndNotCreated(t *testing.T) {
 	w.cloud.unread = func(context.Context, provider.Request) *provider.Error {
 		return &provider.Error{Kind: provider.KindNotFound}
 	}
-	w.succeeded(w.deploy(template, recreateTopic), calls("delete T", "create T"), warns("Reader", "no longer exists"))
+	w.partial(w.deploy(template, recreateTopic), calls("delete T", "create T"), warns("Reader", "no longer exists"))
 }
 
 func TestADependentThatIsGoneIsCreatedWithoutADelete(t *testing.T) {

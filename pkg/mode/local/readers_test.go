@@ -33,7 +33,7 @@ func TestAResourceOutlivesItsReaderInAnotherAccount(t *testing.T) {
 	a.do(deploy, runlog.ResultSucceeded, producer("new"))
 	a.wantValues(prodAccount, usRegion, "new")
 
-	shown, _ := a.do(run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDestroy}, runlog.ResultSucceeded, producer("new"))
+	shown, _ := a.do(run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDestroy}, runlog.ResultFailed, producer("new"))
 	if len(shown.Diagnostics) != 1 || !strings.Contains(shown.Diagnostics[0].Summary, "stack Api ("+devAccount) {
 		t.Errorf("the plan of a destroy reports %+v", []diag.Diagnostic(shown.Diagnostics))
 	}

@@ -108,9 +108,13 @@ An RDS instance or cluster is always deleted by its SDK provider, because Cloud 
 
 ## CloudFormation as the last resort
 
-Cloud Control can't make every change that CloudFormation can, such as removing a write-only property. If the plan warns of that, pass ´--cloudformation TYPES´,
+Cloud Control can't make every change that CloudFormation can. If the plan warns of that, pass ´--cloudformation TYPES´,
 or set ´cloudFormation´ in the same places. Each such resource then gets a CloudFormation stack named ´slipway-resource-…´.
-Slipway does this by itself to update an HTTP API that has an OpenAPI document.
+Slipway does this by itself for an update that:
+
+- removes a write-only property, or promotes a read replica
+- changes the ´PrivateIpAddresses´ of a network interface, or the ´NetworkInterfaceId´ of a traffic mirror session
+- changes an HTTP API that has an OpenAPI document
 
 The resource stays in that stack until you [recreate it with another provider](flags.md#unlisted-commands-and-flags). Before ´slipway export´, delete that stack by hand, which keeps the resource.
 `)
