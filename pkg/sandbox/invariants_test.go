@@ -3,6 +3,7 @@ package sandbox
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"flag"
 	"hash/crc32"
 	"maps"
@@ -184,8 +185,8 @@ func (c invariantCheck) update(kind, path string, previous, desired map[string]a
 	return false
 }
 
-// expect checks that the resource in the sandbox has every desired property value.
-func (c invariantCheck) expect(when string, previous, desired map[string]any) {
+// expect checks that the resource in the sandbox has every desired property value, apart from those that AWS can't revert.
+func (c invariantCheck) expect(when string, previous, desired map[string]any, irreversible ...string) {
 	lost := slices.DeleteFunc(lacking(c.stored(), desired), func(path string) bool {
 		at := strings.Split(path, "/")
 		// An unchanged write-only value need not be resent if the handler can't update it, or would mistake it for a change. The handler keeps the
@@ -193,7 +194,7 @@ func (c invariantCheck) expect(when string, previous, desired map[string]any) {
 		fixed := c.typ.Replacement(at) == schema.ReplaceAlways || c.typ.Replacement(at) == schema.ReplaceMaybe && handlers[c.typ.Name].replaces != nil
 		was, _ := jsonvalue.At(previous, at)
 		is, _ := jsonvalue.At(desired, at)
-		return c.typ.IsWriteOnly(at) && fixed && jsonvalue.Equal(was, is)
+		return slices.Contains(irreversible, path) || (c.typ.IsWriteOnly(at) && fixed && jsonvalue.Equal(was, is))
 	})
 	if len(lost) > 0 {
 		c.t.Errorf("%s: the resource lacks the desired %v", when, lost)
@@ -210,11 +211,16 @@ func (c invariantCheck) change(name string) {
 		return
 	}
 	c.counts["changes: right"]++
+
+	var irreversible []string
+	if of := resourcetype.HandlersOf(c.typ.Name).Irreversible; of != nil {
+		irreversible = of(resourcetype.Edit{Type: c.typ.Name, Before: desired, After: c.declared}, c.stored())
+	}
 	rollback := provider.Request{Previous: desired, Properties: c.declared, Undoing: true}
 	if _, err := c.run(rollback); err != nil {
 		c.t.Errorf("the rollback of %s: got %v, want success", name, err)
 	}
-	c.expect("the rollback of "+name, desired, c.declared)
+	c.expect("the rollback of "+name, desired, c.declared, irreversible...)
 	c.counts["rollbacks of an applied change: right"]++
 
 	c.failWith = cctypes.HandlerErrorCodeGeneralServiceException
@@ -226,7 +232,7 @@ func (c invariantCheck) change(name string) {
 	if _, err := c.run(rollback); err != nil {
 		c.t.Errorf("the rollback of a failed change of %s: got %v, want success", name, err)
 	}
-	c.expect("the rollback of a failed change of "+name, desired, c.declared)
+	c.expect("the rollback of a failed change of "+name, desired, c.declared, irreversible...)
 	c.counts["rollbacks of a failed change: right"]++
 
 	// Repeat the update with a template that omits the create-only fields nested in this property, as if AWS had chosen their values. That
@@ -270,9 +276,22 @@ func (c invariantCheck) removal(at ...string) {
 		// A removed property that is also an attribute may reappear, because the sandbox generates attribute values and may generate the same
 		// value again.
 		attribute := c.typ.Attributes[strings.Join(leafPath, ".")] != nil || c.typ.IsReadOnly(leafPath)
-		if jsonvalue.Equal(found, leaf) && (len(c.patch) == 0 || !added && !attribute) {
+		if jsonvalue.Equal(found, leaf) && (len(c.patch) == 0 || !added && !attribute) && !c.isAnnounced(desired, leafPath, found) {
 			c.t.Errorf("after the removal of %s the resource has %v, want it gone or a warning in the plan", path, leafPath)
 		}
 	})
 	c.counts["removals: right"]++
+}
+
+// isAnnounced reports whether the plan says that a removed setting has a value afterwards, because it is kept or reset to that value.
+func (c invariantCheck) isAnnounced(desired map[string]any, at []string, value any) bool {
+	return slices.ContainsFunc(provider.RemovedSettings(c.typ.Name, provider.RouteCloudControl, c.declared, desired), func(s provider.RemovedSetting) bool {
+		path := strings.Split(s.Path, ".")
+		if len(path) > len(at) || !slices.Equal(path, at[:len(path)]) {
+			return false
+		}
+
+		reset, _ := jsonvalue.At(s.Value, at[len(path):])
+		return s.Value == nil || fmt.Sprint(reset) == fmt.Sprint(value)
+	})
 }
