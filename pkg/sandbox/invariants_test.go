@@ -3,8 +3,8 @@ package sandbox
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"flag"
+	"fmt"
 	"hash/crc32"
 	"maps"
 	"math/rand/v2"
