@@ -113,6 +113,9 @@ func (l trial) try(args ...string) (problem string, refused bool) {
 	if args[0] != "rollback" {
 		args = append(args, "--app", "app")
 	}
+	if args[0] == "deploy" { // The laws judge for themselves what is lost.
+		args = append(args, "--allow-change", "stateful=**")
+	}
 	x := l.Begin(append(args, "--yes")...)
 	x.Wait()
 	said := x.Stderr()

@@ -226,7 +226,7 @@ func applyWhole(v any, exists bool, e valuediff.Entry) any {
 			text += line.Text
 		}
 	}
-	if text == "" {
+	if text == "" || text == "(kept)" { // A kept setting has left the template too.
 		return absent{}
 	}
 	return parsed(text)

@@ -83,6 +83,7 @@ var links = map[string][]Link{
 	},
 	"AWS::IAM::UserToGroupAddition": {iamLink(membership, "Users", LinkItem, "GroupName")},
 
+	"Custom::AWSCDK-EKS-HelmChart":       handlerLink("Helm release", "ClusterName", "Namespace?", "Release"),
 	"Custom::AWSCDK-EKS-KubernetesPatch": handlerLink("Kubernetes patch", "ClusterName", "ResourceNamespace", "ResourceName", "ApplyPatchJson"),
 	"Custom::AWSCDK-EKS-KubernetesResource": {{
 		Kind: "Kubernetes object", List: "Manifest",

@@ -8,7 +8,6 @@ import (
 
 var customTypes = []Facts{
 	{Type: "Custom::AWSCDK-EKS-Cluster", ManagesStore: true},
-	{Type: "Custom::AWSCDK-EKS-HelmChart", Slots: []Slot{{Kind: "Helm release", On: "Release Namespace? ClusterName"}}},
 	{
 		Type: "Custom::CDKBucketDeployment", EmptiesIf: [2]string{"RetainOnDelete", "false"}, ContentOnly: true, ConfiguresOnly: true,
 		IdempotentHandler: true,
