@@ -281,7 +281,9 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
   const first = begin(step("deploy", ["staging", "eu", "us"]));
   synthesize(dir, 3);
   const approval = { type: "com.gitlab.cd.steps.approval", reason: "Release the shop to production?" };
-  const second = begin(stage("staging", ["staging"]), approval, stage("production", ["eu", "us"], { on_failure: "revert" }));
+  const losingData = step("deploy", ["staging"], { options: { allowChange: ["stateful=**"] } });
+  const staging = stage("staging", [], { steps: [losingData, step("bake", ["staging"], { seconds: 1 })] });
+  const second = begin(staging, approval, stage("production", ["eu", "us"], { on_failure: "revert" }));
   slipway("sandbox set-alarm errors ALARM --after-deploy --region us-east-2");
   await look(["--allow-actions"], async (page) => {
     /** @param {string} name */
