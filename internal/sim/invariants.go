@@ -133,10 +133,12 @@ func (w *world) watchLock(key string, was, body []byte) {
 	}
 }
 
-// yieldsToPredecessor reports whether a run that has not begun follows one that still needs the lock to save its results.
+// yieldsToPredecessor reports whether a run that has no plan yet follows one that still needs the lock to save its results. The run may
+// have been aborted meanwhile.
 func (w *world) yieldsToPredecessor(h runlog.Header) bool {
 	previous := must(w.log.Head(context.Background(), h.Stack))
-	if h.Status != runlog.StatusNew || previous == h.RunID {
+	_, unplanned := w.objects.Head(context.Background(), "slipway/runs/"+h.RunID+"/plan.json")
+	if unplanned == nil || previous == h.RunID {
 		return false
 	}
 

@@ -36,9 +36,11 @@ var (
 var exemptions = []exemption{
 	{"docdb-dbinstance", hidden, "replacement", "The plan can't see that a cluster has the data, so it asks for consent."},
 	{"ec2-volume", hidden, "replacement", "Only two known values prove a change that nothing can make, so the plan does not refuse it."},
-	{"ec2-volume", onlySecrets, "rollback of a replacement", "The plan does not refuse the change, so the deploy begins."},
+	{"ec2-volume", hidden, "rollback of a replacement", "The plan does not refuse the change, so the deploy begins."},
 	{"dynamodb-table-indexed", onlyNoEcho, "update", "The plan can't see that an index gets other keys, so it asks for no consent."},
-	{"apigateway-account", onlyNoEcho, "update", "The sandbox finds the account's settings by the previous role, which is not known."},
+	{"secretsmanager-secret-given", onlyNoEcho, "rollback", "The secret returns to its earlier version, so no value is sent."},
+	{"secretsmanager-secret-given", onlyNoEcho, "update", "The value of the version that the rollback has restored counts as unknown."},
+	{"wafv2-webaclassociation", onlyNoEcho, "rollback of a replacement", "The rollback can't see that both associations have one slot."},
 	{
 		"cognito-identitypool cognito-userpool dms-replicationinstance", onlySecrets, "rollback",
 		"The read before the update is redacted where the new template has a secret, so the rollback lacks the name that was generated.",

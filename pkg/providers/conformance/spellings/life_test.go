@@ -193,15 +193,6 @@ func (l life) play(s step) observation {
 	return seen
 }
 
-// redeploy returns the resource to the properties of a step.
-func (l life) redeploy(s step) {
-	template, parameters := l.template(s)
-	done := l.run(stackName, template, run.Submission{Command: runlog.CommandDeploy, Options: consent, Parameters: parameters})
-	if done.Result != runlog.ResultSucceeded {
-		l.t.Fatalf("deploying the earlier properties after a rollback: %s", l.errorsOf(done.Header))
-	}
-}
-
 // judge returns the levels and the refusals of a plan.
 func (l life) judge(planned outcome) observation {
 	seen := observation{secretsFetched: planned.secretsFetched}

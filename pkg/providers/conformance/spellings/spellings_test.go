@@ -71,7 +71,7 @@ func checkCase(t *testing.T, c conformance.Case) {
 func (l life) check(name string, steps []step, literal []observation) {
 	for i, s := range steps {
 		got := l.play(s)
-		want := l.withoutAddress(s, literal[i], got)
+		want := l.withoutAddress(s, literal[i])
 		differences := slices.Concat(l.comparePlans(want, got), l.compareRuns(s, want, got))
 
 		if reason := exemptionOf(name, l.spelling, s); reason == "" {
@@ -85,31 +85,14 @@ func (l life) check(name string, steps []step, literal []observation) {
 		if got.result != literal[i].result {
 			return // The later steps would start from another state.
 		}
-		if s.rollsBack && l.spelling == asNoEcho {
-			l.redeploy(steps[i-1])
-		}
 	}
 }
 
-// withoutAddress returns what a step has to do if a placeholder would address its resource. Such a request proves nothing, so a read is
-// unchecked, and a delete fails. A delete has the value of a secret, but not that of a NoEcho parameter of an earlier deploy.
-func (l life) withoutAddress(s step, want, got observation) observation {
-	address := addressedBy[l.schema.Name]
-	if !l.spelling.hides() || address == "" {
-		return want
-	}
-	if s.command == tasks.Drift {
+// withoutAddress returns what a step has to do if a placeholder would address its resource. Such a request proves nothing, so the read of
+// a drift check is unchecked.
+func (l life) withoutAddress(s step, want observation) observation {
+	if l.spelling.hides() && addressedBy[l.schema.Name] != "" && s.command == tasks.Drift {
 		want.drift = tasks.Unchecked
-	}
-
-	lacksAddress := func(c call) bool {
-		return c.verb == "delete" && (s.command == runlog.CommandDestroy || !jsonvalue.Equal(c.previous[address], s.properties[address]))
-	}
-	if l.spelling == asNoEcho && slices.ContainsFunc(want.calls, lacksAddress) {
-		want.result = runlog.ResultPartial
-		if !strings.Contains(got.errors, "`state rm`") {
-			l.t.Errorf("%s: the error does not say how to go on: %s", s.name, got.errors)
-		}
 	}
 	return want
 }
@@ -166,9 +149,6 @@ func (l life) compareRuns(s step, want, got observation) (differences []string) 
 			differences = append(differences, "the "+c.verb+" would write a placeholder")
 		}
 	}
-	if s.rollsBack && l.spelling == asNoEcho {
-		return differences // Slipway has not kept the earlier values, so the resource keeps the new ones.
-	}
 	if !slices.Equal(verbs(got.calls), verbs(want.calls)) {
 		return append(differences, fmt.Sprintf("the requests are %q, want %q", verbs(got.calls), verbs(want.calls)))
 	}
@@ -194,15 +174,10 @@ func (l life) expected(s step, literal call) call {
 	switch {
 	case l.spelling == asSecrets && s.command == tasks.Drift:
 		literal.previous, _ = l.spelling.write(l.schema, literal.previous)
-	case l.spelling == asNoEcho: // Slipway knows an earlier value only if the template still has it at that place.
+	case l.spelling == asNoEcho && s.command == tasks.Drift: // A drift check opens no sealed value.
 		masked := literal.previous
-		declared := s.properties
-		if s.command != runlog.CommandDeploy {
-			declared = nil
-		}
 		jsonvalue.Walk(literal.previous, nil, func(path []string, was any) {
-			_, respelled := textOf(kindAt(l.schema, path), was)
-			if is, _ := jsonvalue.At(declared, path); respelled && !jsonvalue.Equal(is, was) {
+			if _, respelled := textOf(kindAt(l.schema, path), was); respelled {
 				masked = jsonvalue.ReplaceIn(masked, path, secret.Mask)
 			}
 		})
