@@ -118,3 +118,118 @@ func TestAPreviewDeletesItsKeyWithItsData(t *testing.T) {
 
 	w.wantLive()
 }
+
+func TestALaterDeployKeepsTheKeyOfKeptData(t *testing.T) {
+	const (
+		alias    = `"Alias": {"Type": "AWS::KMS::Alias", "Properties": {"AliasName": "alias/jobs", "TargetKeyId": ` + arnOfKey + `}}`
+		database = `"Jobs": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql", "MasterUsername": "postgres",
+			"ManageMasterUserPassword": true, "StorageEncrypted": true, "KmsKeyId": ` + arnOfKey + `}}`
+		replaceable = `"Jobs": {"Type": "AWS::SQS::Queue", "UpdateReplacePolicy": "Retain", "Properties": {"KmsMasterKeyId": ` + arnOfKey + `}}`
+		replacement = `"Jobs": {"Type": "AWS::SQS::Queue", "UpdateReplacePolicy": "Retain", "Properties": {"QueueName": "other"}}`
+	)
+	for name, c := range map[string]struct {
+		first, second []string
+		kept          bool
+	}{
+		"a retained queue": {first: []string{encryptedQueue("Retain", arnOfKey)}, kept: true},
+		"by the key's ID":  {first: []string{encryptedQueue("Retain", refTo("Key"))}, kept: true},
+		"through an alias": {first: []string{alias, encryptedQueue("Retain", refTo("Alias"))}, kept: true},
+		"a final snapshot": {first: []string{database}, kept: true},
+		"a replaced queue": {first: []string{replaceable}, second: []string{replacement}, kept: true},
+		"a deleted queue":  {first: []string{encryptedQueue("Delete", arnOfKey)}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newGroupWorld(t)
+			w.synth("Data", templateWith(append(slices.Clone(c.first), unretainedKey)...))
+			w.expect(0, deployAll)
+			w.synth("Data", templateWith(append(slices.Clone(c.second), unretainedKey)...))
+			w.expect(0, deployAll+anyLoss)
+			w.synth("Data", oneTopic)
+			shown := map[bool]string{true: "Jobs needs this key; delete the key in KMS", false: "!needs this key"}[c.kept]
+
+			w.expect(0, "diff --all", shown)
+			w.expect(0, deployAll+anyLoss)
+
+			w.wantKey(c.kept)
+		})
+	}
+}
+
+func TestALaterDestroyKeepsTheKeyOfAnotherStacksData(t *testing.T) {
+	eachReferenceKind(t, func(w groupWorld, k referenceKind) {
+		w.synth("Keys", k.publishing("Keys", "Key", unretainedKey), "Data<Keys", templateWith(encryptedQueue("Retain", k.read("Keys", "Key"))))
+		w.expect(0, deployAll)
+		w.expect(0, "destroy Data --yes --delete-retained=false --app "+w.app)
+		w.wantStacks("Keys")
+
+		w.expect(0, destroyRetaining+w.app, "kept of Data/Jobs needs this key")
+
+		w.wantKey(true)
+	})
+}
+
+func TestAKeyIsKeptAfterItsAliasIsGone(t *testing.T) {
+	const alias = `"Alias": {"Type": "AWS::KMS::Alias", "Properties": {"AliasName": "alias/jobs", "TargetKeyId": ` + arnOfKey + `}}`
+	w := newGroupWorld(t)
+	w.synth("Keys", templateWith(unretainedKey, alias), "Data<Keys", templateWith(encryptedQueue("Retain", `"alias/jobs"`)))
+	w.expect(0, deployAll)
+	w.expect(0, "destroy Data --yes --delete-retained=false --app "+w.app)
+	w.synth("Keys", templateWith(unretainedKey))
+	w.expect(0, deployAll)
+
+	w.expect(0, destroyRetaining+w.app, "kept of Data/Jobs needs this key")
+
+	w.wantKey(true)
+}
+
+func TestALaterDeployKeepsTheKeyOfARemovedNestedStack(t *testing.T) {
+	for name, policies := range map[string]struct{ stack, queue string }{
+		"its queue is retained": {"Delete", "Retain"},
+		"it is retained":        {"Retain", "Delete"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newGroupWorld(t)
+			w.synth("Data", templateWith(unretainedKey, `"Inner": {"Type": "AWS::CloudFormation::Stack", "DeletionPolicy": "`+policies.stack+`",
+				"Metadata": {"aws:asset:path": "inner.json", "aws:asset:property": "TemplateURL"},
+				"Properties": {"TemplateURL": "https://example.com/inner.json", "Parameters": {"Key": `+arnOfKey+`}}}`))
+			testfiles.Write(t, w.app, "inner.json", `{"Parameters": {"Key": {"Type": "String"}}, "Resources": {`+encryptedQueue(policies.queue, refTo("Key"))+`}}`)
+			w.expect(0, deployAll)
+			w.synth("Data", templateWith(unretainedKey))
+			w.expect(0, deployAll+anyLoss)
+			w.synth("Data", oneTopic)
+
+			w.expect(0, deployAll, "Jobs needs this key")
+
+			w.wantKey(true)
+		})
+	}
+}
+
+func TestALaterRollbackKeepsTheKeyOfAnotherStacksData(t *testing.T) {
+	const (
+		alias = `"Alias": {"Type": "AWS::KMS::Alias", "Properties": {"AliasName": "alias/jobs", "TargetKeyId": ` + arnOfKey + `}}`
+		fails = `"Failing": {"Type": "AWS::SQS::Queue", "DependsOn": "Alias"}`
+	)
+	w := newGroupWorld(t)
+	w.synth("Keys", templateWith(unretainedKey, alias, fails), "Data", templateWith(encryptedQueue("Retain", `"alias/jobs"`)))
+	w.expect(1, "deploy Keys --yes --no-rollback")
+	w.expect(0, "deploy Data --yes")
+	w.expect(0, "destroy Data --yes --delete-retained=false --app "+w.app)
+
+	w.expect(0, "rollback Keys --yes", "kept of Data/Jobs needs this key")
+
+	w.wantKey(true)
+}
+
+func TestTheKeyIsDeletedWithDataThatIsNoLongerRetained(t *testing.T) {
+	const fails = `"Failing": {"Type": "AWS::SQS::Queue", "DependsOn": "Jobs"}`
+	w := newGroupWorld(t)
+	w.synth("Data", templateWith(unretainedKey, encryptedQueue("Retain", arnOfKey), fails))
+	w.expect(1, deployAll)
+	w.synth("Data", templateWith(unretainedKey, encryptedQueue("Delete", arnOfKey)))
+	w.expect(0, deployAll)
+
+	w.expect(0, destroyRetaining+w.app, "!needs this key")
+
+	w.wantLive()
+}

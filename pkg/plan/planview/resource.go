@@ -417,7 +417,7 @@ func (d describer) notes(c diff.Change) (notes []string) {
 func (d describer) retention(c diff.Change) string {
 	switch {
 	case c.KeyOf != "":
-		return "stays in AWS: the data that is kept of " + d.name(c.KeyOf) + " needs this key"
+		return "stays in AWS: the data that is kept of " + d.name(c.KeyOf) + " needs this key; delete the key in KMS when you no longer need that data"
 	case c.HeldBy != "" && resourcetype.Of(c.Type).EmptiesIfTagged != "":
 		return "gets no Delete, which would empty " + c.HeldBy
 	case c.HeldBy != "":

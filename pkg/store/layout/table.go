@@ -168,6 +168,10 @@ var (
 		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
 		Contents: "the assets of resources that outlived the state of their stack",
 	})
+	KeyUser = add(Entry{
+		Pattern: "slipway/key-users/{key}/{hash}.json", Retention: WhileNeeded,
+		Contents: "a retained resource or a final snapshot that [needs a KMS key](../keeping-data-safe.md#the-key-of-retained-data); it outlives the state",
+	})
 	Exported = add(Entry{
 		Pattern:  "slipway/exported/{account}/{region}/{stack}.json",
 		Contents: "the ID of the CloudFormation stack that `slipway export` handed the stack to",

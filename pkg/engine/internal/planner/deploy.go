@@ -262,7 +262,9 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	file.RebuiltIndexes = rebuiltIndexes(c.result.Changes)
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
 	unused := leftoverChanges(c.pending, ws.Persisted, c.result.Changes)
-	c.retainKeys(c.result.Changes, unused)
+	if err := c.retainKeys(ctx, c.result.Changes, unused); err != nil {
+		return err
+	}
 	file.Assets = c.assets()
 	if c.at.pass == deploymentPass {
 		c.plan.recordedAssets = ws.RecordedAssets()

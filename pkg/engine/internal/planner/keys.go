@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/keyusers"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -18,7 +18,8 @@ import (
 
 // Data that stays in AWS, as a retained resource or as a final snapshot, can't be read without its encryption key. So a plan that would
 // delete that key retains it. A stack's plan finds its own pairs. The deployment finds those between stacks and nested stacks, and passes
-// them on in request.Planned.KeptKeys, because the data's state may be gone by the time that the key's stack runs.
+// them on in request.Planned.KeptKeys, because the data's state may be gone by the time that the key's stack runs. Package keyusers has the
+// data that earlier runs have left.
 
 // keptData is a stateful resource whose data stays in AWS after it has left its stack.
 type keptData struct {
@@ -35,9 +36,9 @@ type keyUse struct {
 }
 
 // retainKeys marks the removals of the keys that kept data needs as retained. lists are all changes of the stack.
-func (c *planning) retainKeys(lists ...[]diff.Change) {
+func (c *planning) retainKeys(ctx context.Context, lists ...[]diff.Change) error {
 	if c.req.Options.DeleteRetained || c.working.Persisted == nil {
-		return
+		return nil
 	}
 	use := keyUse{data: c.keptData(slices.Concat(lists...)), deleted: map[string][]string{}, kept: map[string]string{}}
 
@@ -55,6 +56,12 @@ func (c *planning) retainKeys(lists ...[]diff.Change) {
 				change.KeyOf = use.data[at].logicalID
 			}
 			if change.KeyOf == "" {
+				var err error
+				if change.KeyOf, err = c.earlierUser(ctx, names); err != nil {
+					return err
+				}
+			}
+			if change.KeyOf == "" {
 				use.deleted[key.PhysicalID] = names
 				continue
 			}
@@ -64,6 +71,17 @@ func (c *planning) retainKeys(lists ...[]diff.Change) {
 		}
 	}
 	c.plan.keys = use
+	return nil
+}
+
+// earlierUser names the data that an earlier run has left in AWS and that needs the key with the given names. It returns "" if there is none.
+func (c *planning) earlierUser(ctx context.Context, names []string) (string, error) {
+	keys := keyusers.KeysOf(c.stack.StackRef, collections.Map(names, func(name string) any { return name }))
+	users, err := keyusers.Store{Objects: c.Objects, States: c.States}.Find(ctx, keys)
+	if err != nil || len(users) == 0 {
+		return "", err
+	}
+	return users[0].Label(), nil
 }
 
 func (d keptData) usesKey(names []string) bool { return physical.Mentions(d.entry.Properties, names) }
@@ -114,15 +132,15 @@ func keyNames(rec *state.Record, key *state.Resource) []string {
 	own := physical.Names(key)
 	names := slices.Clone(own)
 	for _, r := range rec.Resources {
-		if strings.HasPrefix(r.PhysicalID, "alias/") && physical.Mentions(r.Properties, own) {
+		if keyusers.IsAlias(r) && physical.Mentions(r.Properties, own) {
 			names = append(names, r.PhysicalID)
 		}
 	}
 	return names
 }
 
-// releaseKeysFirst turns the deletes of the kept keys into releases, which precede the removal of the data. If the data left the state
-// first and the run then failed, the next run would not know that the key is needed.
+// releaseKeysFirst turns the deletes of the kept keys into releases, which precede the removal of the data. A run that fails between
+// the two then leaves no key in the state whose user has gone from it.
 func (p *Stack) releaseKeysFirst() {
 	ops := p.file.Plan.Operations
 	for i := range ops {

@@ -399,7 +399,9 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 		change := &cp.View.Changes[i]
 		change.Retain = change.Retain || n.retained
 	}
-	c.retainKeys(cp.View.Changes)
+	if err := c.retainKeys(ctx, cp.View.Changes); err != nil {
+		return c.refuse(err)
+	}
 	if err := c.judge(ctx, ofRemovals, ofDeletes); err != nil {
 		return c.refuse(err)
 	}

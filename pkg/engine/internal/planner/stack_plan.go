@@ -184,7 +184,9 @@ func (c *planning) planDestroy(ctx context.Context) error {
 		return err
 	}
 	c.diags = append(c.diags, p.destroy(ws, c.req.Options.DeleteRetained)...)
-	c.retainKeys(p.View.Changes)
+	if err := c.retainKeys(ctx, p.View.Changes); err != nil {
+		return err
+	}
 	p.releaseKeysFirst()
 	if err := c.spareForeign(ctx); err != nil {
 		return err
@@ -248,6 +250,9 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	if passed.Of == "" {
 		p.file.Reverted = ws.RevertedReuses(replay)
 		p.View.Changes = ws.ShowRevertedReuses(types, p.View.Changes, p.file.Reverted)
+	}
+	if err := c.retainKeys(ctx, p.View.Changes); err != nil { // The scheduler turns these deletes into releases.
+		return err
 	}
 	p.withResends(resends, func(id string) string { return ws.Record.Resources[id].ResourceType })
 	p.file.RebuiltIndexes = rebuiltIndexes(p.View.Changes)

@@ -60,7 +60,8 @@ func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.
 	}
 	switch current := s.before(planned); {
 	case planned.Action == plan.ActionDelete && planned.Phase == plan.PhaseCleanup:
-		ok = current != nil && !physical.Empties(current) && !s.stillOwned(planned, current) && !nested.DestroysInRollback(s.Request)
+		ok = current != nil && !physical.Empties(current) && !s.stillOwned(planned, current) && !nested.DestroysInRollback(s.Request) &&
+			!s.concernsKeys(current)
 	case planned.Action == plan.ActionCreate && current == nil:
 		ok = !planned.RunsCode() && !sharesSlots(planned.Type) && !s.changesAttributes(before) && s.export(planned, &link)
 	}

@@ -35,15 +35,15 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 		if s.stillOwned(planned, current) {
 			return true, s.end(ctx, planned, codes.Unchanged, current, nil)
 		}
-		if idle, err := s.nothingToFinish(ctx, planned); err != nil || current != nil && !idle {
-			return false, err
-		}
-		return true, s.end(ctx, planned, codes.Unchanged, nil, nil)
+		return s.beginDelete(ctx, planned, current)
 	}
 	if planned.Action == plan.ActionForget && planned.Speculative && current == nil { // The replacement has not happened.
 		return true, s.end(ctx, planned, codes.Unchanged, nil, nil)
 	}
 	if planned.Action == plan.ActionForget {
+		if err := s.recordRemoval(ctx, planned, current); err != nil {
+			return false, err
+		}
 		return true, s.end(ctx, planned, "", current, nil)
 	}
 	if current == nil && workingstate.IsFollowUp(planned.ID) {
@@ -70,7 +70,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 			Next:    "Deploy with --no-rollback, and then once more: the second plan will show the replacement.",
 		}})
 	case in.Operation.Action != plan.ActionRecord:
-		return false, nil
+		return false, s.recordWrite(ctx, in, current)
 	}
 	after := *current
 	after.Dependencies = in.Dependencies
@@ -84,6 +84,22 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 		code = codes.Unchanged
 	}
 	return true, s.end(ctx, planned, code, current, &after)
+}
+
+// beginDelete is endInline for the delete of a resource that has no other owner. current may be nil.
+func (s *StackTurn) beginDelete(ctx context.Context, planned plan.Operation, current *state.Resource) (bool, error) {
+	idle, err := s.nothingToFinish(ctx, planned)
+	if err != nil {
+		return false, err
+	}
+	if current == nil || idle {
+		return true, s.end(ctx, planned, codes.Unchanged, nil, nil)
+	}
+
+	if kept, err := s.keepNeededKey(ctx, planned, current); kept || err != nil {
+		return kept, err
+	}
+	return false, s.recordRemoval(ctx, planned, current)
 }
 
 // end records the success of an operation that needed no provider. code is codes.Unchanged, or empty.

@@ -63,11 +63,20 @@ func (s *StackTurn) keepIfRefused(ctx context.Context, planned plan.Operation) (
 	return s.keepIfNeeded(ctx, planned, s.before(planned))
 }
 
-// keepFor records that a delete has left its resource in AWS for user. The reason becomes a warning of the result.
+// keepFor records that a delete has left its resource in AWS for user.
 func (s *StackTurn) keepFor(ctx context.Context, planned plan.Operation, current, user *state.Resource) error {
-	planned.Action = plan.ActionForget
-	op := s.Ended(planned, runlog.OpSucceeded, current.ResourceType+" "+current.PhysicalID+" stays in AWS as an orphan, because the retained "+
+	return s.keep(ctx, planned, current, current.ResourceType+" "+current.PhysicalID+" stays in AWS as an orphan, because the retained "+
 		user.ResourceType+" "+user.PhysicalID+" uses it")
+}
+
+// keep records that a delete has left its resource in AWS. The reason becomes a warning of the result.
+func (s *StackTurn) keep(ctx context.Context, planned plan.Operation, current *state.Resource, reason string) error {
+	planned.Action = plan.ActionForget
+	if err := s.recordRemoval(ctx, planned, current); err != nil {
+		return err
+	}
+
+	op := s.Ended(planned, runlog.OpSucceeded, reason)
 	if err := workingstate.SetRecords(&op, current, nil); err != nil {
 		return err
 	}
