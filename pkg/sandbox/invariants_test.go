@@ -49,6 +49,13 @@ var adjustments = map[string]string{
 	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
 }
 
+// irreversibleProperties are those that a rollback may leave alone, because RDS neither shrinks storage nor downgrades an engine. The list
+// is the test's own, so that a further property in the provider's list fails it.
+var irreversibleProperties = map[string][]string{
+	"AWS::RDS::DBCluster":  {"AllocatedStorage", "EngineVersion"},
+	"AWS::RDS::DBInstance": {"AllocatedStorage", "EngineVersion"},
+}
+
 // The test uses the real Cloud Control provider to manage a resource of each type, with every property set. Each operation must either have
 // the correct result, or fail in a way that the plan has warned about.
 func TestEveryCloudControlTypeKeepsTheLifecycleInvariants(t *testing.T) {
@@ -212,10 +219,7 @@ func (c invariantCheck) change(name string) {
 	}
 	c.counts["changes: right"]++
 
-	var irreversible []string
-	if of := resourcetype.HandlersOf(c.typ.Name).Irreversible; of != nil {
-		irreversible = of(resourcetype.Edit{Type: c.typ.Name, Before: desired, After: c.declared}, c.stored())
-	}
+	irreversible := irreversibleProperties[c.typ.Name]
 	rollback := provider.Request{Previous: desired, Properties: c.declared, Undoing: true}
 	if _, err := c.run(rollback); err != nil {
 		c.t.Errorf("the rollback of %s: got %v, want success", name, err)
@@ -283,15 +287,24 @@ func (c invariantCheck) removal(at ...string) {
 	c.counts["removals: right"]++
 }
 
-// isAnnounced reports whether the plan says that a removed setting has a value afterwards, because it is kept or reset to that value.
+// isAnnounced reports whether the plan says that a removed setting has a value afterwards. It may be reset to that value. It may be kept
+// only if it is sent along with the reset of another field of its object, because Cloud Control gets every other removal.
 func (c invariantCheck) isAnnounced(desired map[string]any, at []string, value any) bool {
-	return slices.ContainsFunc(provider.RemovedSettings(c.typ.Name, provider.RouteCloudControl, c.declared, desired), func(s provider.RemovedSetting) bool {
+	settings := provider.RemovedSettings(c.typ.Name, provider.RouteCloudControl, c.declared, desired)
+	objectHasReset := slices.ContainsFunc(settings, func(s provider.RemovedSetting) bool {
+		return s.Forced != nil && strings.HasPrefix(s.Path, at[0]+".")
+	})
+
+	return slices.ContainsFunc(settings, func(s provider.RemovedSetting) bool {
 		path := strings.Split(s.Path, ".")
 		if len(path) > len(at) || !slices.Equal(path, at[:len(path)]) {
 			return false
 		}
+		if s.Value == nil {
+			return objectHasReset
+		}
 
 		reset, _ := jsonvalue.At(s.Value, at[len(path):])
-		return s.Value == nil || fmt.Sprint(reset) == fmt.Sprint(value)
+		return fmt.Sprint(reset) == fmt.Sprint(value)
 	})
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/valuediff"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -127,6 +129,12 @@ func checkApplied(typ *schema.Type, old, desired map[string]any, changes []diff.
 		return err.Error()
 	}
 	entries := valuediff.Of(stored, valuediff.Options{Verbose: true})
+	for _, e := range entries {
+		if e.New == keptText && !isKept(typ, old, desired, e.OldPath) {
+			return "the diff says that " + e.OldPath + " is kept, and no rule of its type does"
+		}
+	}
+
 	got := canonical(apply(old, true, entries)).(map[string]any)
 	want := canonical(jsonvalue.Map(desired, func(leaf any) any {
 		unknown, _ := leaf.(intrinsic.Unknown)
@@ -140,6 +148,22 @@ func checkApplied(typ *schema.Type, old, desired map[string]any, changes []diff.
 		return fmt.Sprintf("the diff does not give the new values (-want +got):\n%s\nentries: %+v", cmp.Diff(want, got), entries)
 	}
 	return ""
+}
+
+// keptText is shown as the new value of a removed setting that keeps its value in AWS.
+const keptText = "(kept)"
+
+// isKept reports whether the rules of a type keep a removed setting. The diff names an attribute by its position, and the rules by its key.
+func isKept(typ *schema.Type, old, desired map[string]any, path string) bool {
+	if typ == nil {
+		return false
+	}
+
+	property, _, _ := strings.Cut(path, ".")
+	return slices.ContainsFunc(provider.RemovedSettings(typ.Name, provider.RouteSDK, old, desired), func(s provider.RemovedSetting) bool {
+		isAttribute := resourcetype.IsAttributeList(typ.Name, property) && strings.HasPrefix(s.Path, property+".")
+		return s.Value == nil && (s.Path == path || isAttribute)
+	})
 }
 
 // canonical replaces each JSON string with its document, because the diff shows that and not its formatting.
@@ -226,7 +250,7 @@ func applyWhole(v any, exists bool, e valuediff.Entry) any {
 			text += line.Text
 		}
 	}
-	if text == "" || text == "(kept)" { // A kept setting has left the template too.
+	if text == "" || text == keptText { // A kept setting has left the template too.
 		return absent{}
 	}
 	return parsed(text)

@@ -167,6 +167,7 @@ func cases(t testing.TB) []providertest.Case {
 			Name: "state machine", Type: "AWS::StepFunctions::StateMachine",
 			Properties: p(`{"RoleArn":"arn:aws:iam::123456789012:role/r","DefinitionString":{"StartAt":"A","States":{"A":{"Type":"Succeed"}}}}`),
 			Change:     p(`{"DefinitionString":{"StartAt":"B","States":{"B":{"Type":"Fail"}}},"TracingConfiguration":{"Enabled":"true"}}`), Attributes: []string{"Arn", "Name"},
+			Resets: p(`{"TracingConfiguration":{"Enabled":false}}`),
 		},
 		{
 			Name: "database", Type: "AWS::RDS::DBInstance", Named: true,

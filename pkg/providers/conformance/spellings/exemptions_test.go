@@ -25,6 +25,8 @@ type exemption struct {
 	spellings []spelling
 	step      string
 	reason    string
+	// allows has a part of each difference that the reason explains. The law still holds for the rest of the step.
+	allows []string
 }
 
 var (
@@ -34,29 +36,63 @@ var (
 )
 
 var exemptions = []exemption{
-	{"docdb-dbinstance", hidden, "replacement", "The plan can't see that a cluster has the data, so it asks for consent."},
-	{"ec2-volume", hidden, "replacement", "Only two known values prove a change that nothing can make, so the plan does not refuse it."},
-	{"ec2-volume", hidden, "rollback of a replacement", "The plan does not refuse the change, so the deploy begins."},
-	{"dynamodb-table-indexed", onlyNoEcho, "update", "The plan can't see that an index gets other keys, so it asks for no consent."},
-	{"secretsmanager-secret-given", onlyNoEcho, "rollback", "The secret returns to its earlier version, so no value is sent."},
-	{"secretsmanager-secret-given", onlyNoEcho, "update", "The value of the version that the rollback has restored counts as unknown."},
-	{"wafv2-webaclassociation", onlyNoEcho, "rollback of a replacement", "The rollback can't see that both associations have one slot."},
+	{
+		"docdb-dbinstance", hidden, "replacement",
+		"The plan can't see that a cluster has the data, so it asks for consent.",
+		[]string{`refusals are ["data_loss"], want []`},
+	},
+	{
+		"ec2-volume", hidden, "replacement",
+		"Only two known values prove a change that nothing can make, so the plan does not refuse it.",
+		[]string{`refusals are [], want ["immutable_property"]`, "the result is SUCCEEDED, want FAILED"},
+	},
+	{
+		"ec2-volume", hidden, "rollback of a replacement",
+		"The plan does not refuse the change, so the deploy begins.",
+		[]string{`the requests are ["update" "update"], want []`},
+	},
+	{
+		"dynamodb-table-indexed", onlyNoEcho, "update",
+		"The plan can't see that an index gets other keys, so it asks for no consent.",
+		[]string{`refusals are [], want ["index_rebuilt"]`},
+	},
+	{
+		"secretsmanager-secret-given", onlyNoEcho, "rollback",
+		"The secret returns to its earlier version, so no value is sent.",
+		[]string{`other properties: [SecretString] is <nil>, want "{\"a\":1}"`, `previous properties: [SecretString] is "***"`},
+	},
+	{
+		"secretsmanager-secret-given", onlyNoEcho, "update",
+		"The value of the version that the rollback has restored counts as unknown.",
+		[]string{`previous properties: [SecretString] is "***"`},
+	},
+	{
+		"wafv2-webaclassociation", onlyNoEcho, "rollback of a replacement",
+		"The rollback can't see that both associations have one slot.",
+		[]string{`the requests are ["create" "delete"], want ["create" "create"]`},
+	},
 	{
 		"cognito-identitypool cognito-userpool dms-replicationinstance", onlySecrets, "rollback",
 		"The read before the update is redacted where the new template has a secret, so the rollback lacks the name that was generated.",
+		[]string{"[IdentityPoolName] is <nil>", "[UserPoolName] is <nil>", "[ReplicationInstanceIdentifier] is <nil>"},
 	},
 	{
 		"elbv2-listenercertificate iam-usertogroupaddition", onlySecrets, "rollback",
 		"That read is redacted by position, so the rollback restores a list of references in another order if an item has moved.",
+		[]string{"other properties: [Certificates ", "other properties: [Users "},
 	},
 }
 
-// exemptionOf returns the reason of a step's exemption, or "".
-func exemptionOf(name string, how spelling, s step) string {
+// exemptionOf returns the exemption of a step. Without one it returns the zero value, which explains nothing.
+func exemptionOf(name string, how spelling, s step) exemption {
 	for _, e := range exemptions {
 		if slices.Contains(strings.Fields(e.cases), name) && slices.Contains(e.spellings, how) && e.step == s.name {
-			return e.reason
+			return e
 		}
 	}
-	return ""
+	return exemption{}
+}
+
+func (e exemption) explains(difference string) bool {
+	return slices.ContainsFunc(e.allows, func(part string) bool { return strings.Contains(difference, part) })
 }

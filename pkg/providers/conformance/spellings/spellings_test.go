@@ -74,12 +74,14 @@ func (l life) check(name string, steps []step, literal []observation) {
 		want := l.withoutAddress(s, literal[i])
 		differences := slices.Concat(l.comparePlans(want, got), l.compareRuns(s, want, got))
 
-		if reason := exemptionOf(name, l.spelling, s); reason == "" {
-			for _, difference := range differences {
+		exempt := exemptionOf(name, l.spelling, s)
+		for _, difference := range differences {
+			if !exempt.explains(difference) {
 				l.t.Errorf("%s: %s", s.name, difference)
 			}
-		} else if len(differences) == 0 {
-			l.t.Errorf("%s: it obeys the law, so remove its exemption: %s", s.name, reason)
+		}
+		if exempt.reason != "" && len(differences) == 0 {
+			l.t.Errorf("%s: it obeys the law, so remove its exemption: %s", s.name, exempt.reason)
 		}
 
 		if got.result != literal[i].result {
@@ -149,16 +151,21 @@ func (l life) compareRuns(s step, want, got observation) (differences []string) 
 			differences = append(differences, "the "+c.verb+" would write a placeholder")
 		}
 	}
+	if s.rollsBack && len(want.calls) == 0 && len(got.calls) == 2 { // Literals were refused, so they have no requests to compare with.
+		for _, d := range differingValues(got.calls[0].previous, got.calls[1].properties) {
+			differences = append(differences, "the rollback does not restore the earlier properties: "+d)
+		}
+	}
 	if !slices.Equal(verbs(got.calls), verbs(want.calls)) {
 		return append(differences, fmt.Sprintf("the requests are %q, want %q", verbs(got.calls), verbs(want.calls)))
 	}
 
 	for i, c := range got.calls {
 		expected := l.expected(s, want.calls[i])
-		if d := firstDifference(expected.properties, c.properties); d != "" {
+		for _, d := range differingValues(expected.properties, c.properties) {
 			differences = append(differences, "the "+c.verb+" gets other properties: "+d)
 		}
-		if d := firstDifference(expected.previous, c.previous); d != "" {
+		for _, d := range differingValues(expected.previous, c.previous) {
 			differences = append(differences, "the "+c.verb+" gets other previous properties: "+d)
 		}
 	}
@@ -186,14 +193,14 @@ func (l life) expected(s step, literal call) call {
 	return literal
 }
 
-// firstDifference describes a value in which the properties of two requests differ, or returns "".
-func firstDifference(want, got object) (difference string) {
+// differingValues describes each value in which the properties of two requests differ.
+func differingValues(want, got object) (differences []string) {
 	jsonvalue.Walk([]any{want, got}, nil, func(path []string, _ any) {
 		wanted, _ := jsonvalue.At(want, path[1:])
 		sent, _ := jsonvalue.At(got, path[1:])
-		if difference == "" && !jsonvalue.Equal(wanted, sent) {
-			difference = fmt.Sprintf("%v is %#v, want %#v", path[1:], sent, wanted)
+		if !jsonvalue.Equal(wanted, sent) {
+			differences = append(differences, fmt.Sprintf("%v is %#v, want %#v", path[1:], sent, wanted))
 		}
 	})
-	return difference
+	return collections.SortUnique(differences)
 }

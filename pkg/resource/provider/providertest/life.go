@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // runLifecycle creates, changes and deletes the resource.
@@ -117,18 +116,19 @@ func (l *lifecycleTest) removals(r createdResource) {
 
 func (l *lifecycleTest) expectGone(r createdResource, when, name string) {
 	l.Helper()
-	if live, _ := l.readProperties(r); live[name] != nil && !l.isReset(name, live[name]) {
+	live, _ := l.readProperties(r)
+	if reset, resets := l.c.Resets[name]; resets {
+		if !sameJSON(reset, live[name]) {
+			l.Errorf("%s: %s is %v, want it reset to %v", when, name, live[name], reset)
+		}
+		return
+	}
+
+	if live[name] != nil {
 		if want, before := l.c.Properties[name]; !before || sameJSON(want, live[name]) {
 			l.Errorf("%s: %s is still there", when, name)
 		}
 	}
-}
-
-// isReset reports whether a property has the value to which its removal resets it.
-func (l *lifecycleTest) isReset(name string, live any) bool {
-	return slices.ContainsFunc(resourcetype.ForcedResetsOf(l.c.Type), func(reset resourcetype.ForcedReset) bool {
-		return reset.Path == name && sameJSON(reset.Value, live)
-	})
 }
 
 // createOnly tries to update each create-only property. The provider may reject or ignore the update, but the resource must not change.

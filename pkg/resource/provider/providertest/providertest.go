@@ -49,6 +49,8 @@ type Case struct {
 	// Optional lists the keys of Properties that have no default value. The suite removes such a property in an update, and checks that the
 	// live resource no longer has it.
 	Optional []string
+	// Resets has the value that a property must have after its removal, if the provider resets it.
+	Resets map[string]any
 	// CreateOnly holds a changed value for a property that can't be changed in place.
 	CreateOnly map[string]any
 	// Invalid maps a property to a value that the service must reject.
