@@ -54,7 +54,11 @@ type staging struct {
 }
 
 func newStaging(t *testing.T, steps ...string) *staging {
-	s := &staging{world: newWorld(t), order: &spec.Order{ID: spec.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
+	return stagingIn(newWorld(t), steps...)
+}
+
+func stagingIn(w *world, steps ...string) *staging {
+	s := &staging{world: w, order: &spec.Order{ID: spec.NewID(time.Now()), CreatedAt: time.Now(), Organization: "1", ApprovalTimeout: 3600}}
 	s.policy(rules)
 	uploads := s.plane.Engine.Admission.(*admission.Desk)
 	s.admitter = rollouthost.Admitter{Admission: uploads, Engine: &durable.Engine{Runs: s.plane.Engine, Site: rollouthost.Site{Admission: uploads}, Executions: s, Program: isolated.Here}}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/providers/coverage"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -236,7 +237,7 @@ func newAgedWorld(t *testing.T, h hidden, throughControlPlane bool, schemas ...o
 	for i, s := range schemas {
 		testfiles.Write(t, dir, fmt.Sprintf("types/%d.json", i), string(toJSON(t, s)))
 	}
-	w := &agedWorld{world: worldIn(t, dir), hidden: h, region: sandbox.DefaultRegion, cdk: "2.200.0"}
+	w := &agedWorld{world: worldWith(t, local.Options{Dir: dir}), hidden: h, region: sandbox.DefaultRegion, cdk: "2.200.0"}
 	w.registry = &typeRegistry{sandbox: w.plane.Sandbox()}
 	w.plane.Engine.Lookups.TypeSchemas = w.registry
 	direct := w.plane.Engine.Providers.(*provider.Registry).Direct

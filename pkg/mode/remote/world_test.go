@@ -54,15 +54,15 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	return worldIn(t, t.TempDir())
+	return worldWith(t, local.Options{Dir: t.TempDir()})
 }
 
-// worldIn returns a world that keeps its files in dir.
-func worldIn(t *testing.T, dir string) *world {
+// worldWith returns a world that keeps its files in opts.Dir.
+func worldWith(t *testing.T, opts local.Options) *world {
 	t.Helper()
-	w := &world{T: t, ctx: context.Background(), dir: dir, bucket: &uploadtest.Bucket{Owner: sandbox.DefaultAccount}, inputs: map[string]string{}}
+	w := &world{T: t, ctx: context.Background(), dir: opts.Dir, bucket: &uploadtest.Bucket{Owner: sandbox.DefaultAccount}, inputs: map[string]string{}}
 	var err error
-	if w.plane, err = local.Open(w.ctx, local.Options{Dir: w.dir}); err != nil {
+	if w.plane, err = local.Open(w.ctx, opts); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
