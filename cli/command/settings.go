@@ -31,7 +31,8 @@ type appliedSettings struct {
 	// tags holds the stack tags from cdk.json. Some commands compare the app with the deployed stacks but have no --tags flag. Those
 	// commands take the tags from here.
 	tags map[string]string
-	// allowChange is the setting of that name. It is no default of the flag, because some values of the flag add to it.
+	// allowChange holds "allowChange" from cdk.json. A flag replaces any other setting, but the stateful= values of --allow-change add to
+	// this one, so it is kept apart from the flags' defaults.
 	allowChange synth.Setting
 }
 
