@@ -43,7 +43,7 @@ var Table = []Option{
 	},
 	{
 		Key: "forceStatefulRecreation", ChangesPlan: true, Step: "forceStatefulRecreation", OneTime: true, Guard: "forceStatefulRecreation",
-		Flags: []Flag{{Name: "force-stateful-recreation", Commands: planning, Usage: "allow replacing stateful resources"}},
+		Flags: []Flag{{Name: "force-stateful-recreation", Commands: planning, Usage: "allow any loss of data, even by replacement"}},
 	},
 	{
 		Key: "allowChange", ChangesPlan: true, Step: "allowChange", OneTime: true,
