@@ -89,6 +89,8 @@ type handle struct {
 	Name availability `json:"name,omitempty"`
 	// Repeat is true if the request was sent as a retry, after an earlier call that may have taken effect.
 	Repeat bool `json:"repeat,omitempty"`
+	// Unclear has the lists in which the patch keeps items that may be old ones of the resource. See provider.UnclearItems.
+	Unclear []string `json:"unclear,omitempty"`
 }
 
 // Delete implements provider.Provider.
@@ -197,7 +199,11 @@ func (p *Provider) progress(ctx context.Context, req provider.Request, ev *types
 		if ev.Operation == types.OperationDelete {
 			return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 		}
-		return p.finish(ctx, req, ev, h)
+		result, err := p.finish(ctx, req, ev, h)
+		if result.Done {
+			result.NotInForce = result.NotInForce.And(provider.UnclearItems(h.Unclear))
+		}
+		return result, err
 	case types.OperationStatusFailed, types.OperationStatusCancelComplete:
 		return p.failed(ctx, req, ev, h)
 	}

@@ -38,17 +38,19 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	if transient(err) {
 		return provider.Progress{}, err
 	}
-	previous, desired := modelsOf(req, live.Observed)
+	keeping, unclear := req.KeepingLinks(ctx, live.Observed)
+	previous, desired := modelsOf(keeping, live.Observed)
 	patch := Patch(req.Schema(), previous, desired, live.Observed)
 	switch {
 	case len(patch) > 0:
-		return p.sendPatch(ctx, req, patch)
+		return p.sendPatch(ctx, req, patch, unclear)
 	case provider.IsNotFound(err):
 		return provider.Progress{}, err
 	case err != nil:
 		return resultWithoutRead(req, req.PhysicalID, attributesAfterUpdate(req), err)
 	}
 	live.Warning = notReverted(req)
+	live.NotInForce = provider.UnclearItems(unclear)
 	if req.Unfinished != nil && req.Unfinished.Partial {
 		return p.afterEarlier(ctx, req, live)
 	}
@@ -95,7 +97,7 @@ func modelsOf(req provider.Request, live map[string]any) (previous, desired map[
 	req = resets.Apply(req, live)
 	t := req.Schema()
 	previous = desiredModel(t, req.Previous)
-	desired = withOthersLinks(req, previous, desiredModel(t, req.Properties), live)
+	desired = desiredModel(t, req.Properties)
 
 	irreversible := resourcetype.HandlersOf(req.Type).Irreversible
 	if !req.Undoing || irreversible == nil {
@@ -109,7 +111,7 @@ func modelsOf(req provider.Request, live map[string]any) (previous, desired map[
 // sendPatch starts the update request. It also handles a retry after a lost response. In that case the first patch may already have changed
 // the live model, so the retry computes a different patch. Cloud Control rejects a different patch with the same client token. Both patches
 // lead to the same properties, so sendPatch sends the second one with a new token, once the first request has finished.
-func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []PatchOperation) (provider.Progress, error) {
+func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []PatchOperation, unclear []string) (provider.Progress, error) {
 	document, err := encode(patch)
 	if err != nil {
 		return provider.Progress{}, invalid("the patch of %s can't be written as JSON", req.LogicalID, err)
@@ -124,7 +126,7 @@ func (p *Provider) sendPatch(ctx context.Context, req provider.Request, patch []
 		})
 		repeat := req.Repeat || n > 1
 		if err == nil {
-			return p.progress(ctx, req, out.ProgressEvent, handle{Repeat: repeat})
+			return p.progress(ctx, req, out.ProgressEvent, handle{Repeat: repeat, Unclear: unclear})
 		}
 		failure, _ := errors.AsType[*provider.Error](wrap(err))
 		switch {
@@ -152,7 +154,8 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 		return provider.Progress{}, failure
 	}
 	live, err := p.readBack(ctx, req, req.PhysicalID)
-	previous, desired := modelsOf(req, live.Observed)
+	keeping, _ := req.KeepingLinks(ctx, live.Observed)
+	previous, desired := modelsOf(keeping, live.Observed)
 	if err != nil || !reverted(req.Schema(), nil, previous, desired, live.Observed) {
 		return provider.Progress{}, failure
 	}

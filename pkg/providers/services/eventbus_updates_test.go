@@ -18,3 +18,24 @@ func TestAnEventBusLosesItsRemovedSettings(t *testing.T) {
 			exchange{"UpdateEventBus", `"Description":"" !"KmsKeyIdentifier":"" !"Arn":"" !OFF`, stop})
 	})
 }
+
+func TestAnEventBusKeepsTheStatementsOfOtherResources(t *testing.T) {
+	const (
+		bus     = "AWS::Events::EventBus"
+		old     = `{"Policy": {"Statement": [{"Sid": "old"}]}}`
+		changed = `{"Policy": {"Statement": {"Sid": "new"}}}`
+	)
+	stop := jsonError("ValidationException stop")
+	alone := exchange{"DescribeEventBus", "", `{"Policy": "{\"Statement\": [{\"Sid\": \"old\"}]}"}`}
+	shared := exchange{"DescribeEventBus", "", `{"Policy": "{\"Statement\": [{\"Sid\": \"old\"}, {\"Sid\": \"grant\"}]}"}`}
+
+	t.Run("when its policy changes", func(t *testing.T) {
+		runScript(t, updating(bus, "bus", old, changed), "stop", shared, exchange{"PutPermission", "new grant !old", stop})
+	})
+	t.Run("when a rollback removes its policy", func(t *testing.T) {
+		runScript(t, rollingBack(bus, "bus", old, `{}`), "stop", shared, exchange{"PutPermission", "grant !old", stop})
+	})
+	t.Run("and has no policy without them", func(t *testing.T) {
+		runScript(t, updating(bus, "bus", old, `{}`), "stop", alone, exchange{"RemovePermission", "RemoveAllPermissions", stop})
+	})
+}

@@ -109,7 +109,7 @@ type Request struct {
 	Yielding []string
 	// Joined has the items that this resource attaches and that another resource of the app has attached already, such as a group's users.
 	Joined []string
-	// SharedLinks has the slot keys of the links that another resource declares too. Those that this resource gives up are not in Previous.
+	// SharedLinks has the slot keys of the links that another resource is known to declare. Those that this resource gives up are not in Previous.
 	SharedLinks []string
 	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string

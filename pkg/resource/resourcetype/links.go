@@ -105,5 +105,11 @@ func OnlyLinks(typeName string) bool { return slices.ContainsFunc(links[typeName
 // IsEventBus reports whether a type is the event bus, whose Policy has statements that separate resources can declare too.
 func IsEventBus(typeName string) bool { return typeName == "AWS::Events::EventBus" }
 
-// IsBusStatement reports whether a type declares one statement of an event bus's policy.
-func IsBusStatement(typeName string) bool { return typeName == "AWS::Events::EventBusPolicy" }
+// BusStatement is the type that declares one statement of an event bus's policy.
+const BusStatement = "AWS::Events::EventBusPolicy"
+
+// IsAddress reports whether a type is the Elastic IP address.
+func IsAddress(typeName string) bool { return typeName == "AWS::EC2::EIP" }
+
+// IsAddressAssociation reports whether a type only associates an Elastic IP address.
+func IsAddressAssociation(typeName string) bool { return typeName == "AWS::EC2::EIPAssociation" }

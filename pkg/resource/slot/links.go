@@ -74,6 +74,10 @@ func LinksAndInline(region, typeName, physicalID string, properties map[string]a
 }
 
 func inlineLinks(region, typeName, physicalID string, properties map[string]any) (links []Link) {
+	if resourcetype.IsEventBus(typeName) {
+		return statementLinks(region, physicalID, properties)
+	}
+
 	for _, r := range resourcetype.Of(typeName).InlineSlots {
 		items, _ := properties[r.Property].([]any)
 		for i, item := range items {
@@ -174,7 +178,7 @@ func WithoutLinks(properties map[string]any, links []Link) map[string]any {
 	rest := maps.Clone(properties)
 	for property, indexes := range dropped {
 		var items []any
-		for i, item := range itemsOf(properties[property]) {
+		for i, item := range listOf(properties, property) {
 			if !slices.Contains(indexes, i) {
 				items = append(items, item)
 			}
@@ -183,6 +187,8 @@ func WithoutLinks(properties map[string]any, links []Link) map[string]any {
 		rest[property] = items
 		if len(items) == 0 {
 			delete(rest, property)
+		} else if property == busPolicy {
+			rest[property] = withStatements(properties, items)
 		} else if _, isText := properties[property].(string); isText {
 			encoded, _ := json.Marshal(items) //nolint:errchkjson // they were decoded from JSON
 			rest[property] = string(encoded)
@@ -191,13 +197,16 @@ func WithoutLinks(properties map[string]any, links []Link) map[string]any {
 	return rest
 }
 
-// WithLinks returns a copy of the properties with the list items that declare further links.
-func WithLinks(properties map[string]any, links []Link) map[string]any {
+// withLinks returns a copy of the properties with the list items that declare further links.
+func withLinks(properties map[string]any, links []Link) map[string]any {
 	all := map[string]any{}
 	maps.Copy(all, properties)
 	for _, l := range links {
-		if l.property != "" && !l.Rule.Single {
-			all[l.property] = append(slices.Clip(itemsOf(all[l.property])), l.Item)
+		items := append(slices.Clip(listOf(all, l.property)), l.Item)
+		if l.property == busPolicy {
+			all[l.property] = withStatements(all, items)
+		} else {
+			all[l.property] = items
 		}
 	}
 	return all

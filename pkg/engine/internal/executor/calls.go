@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
@@ -36,6 +37,8 @@ type providerCall struct {
 	byCloudControl bool
 	// awaiting is the result of onlyAwaits.
 	awaiting bool
+	// unclear is the second result of withoutUndeclaredLinks.
+	unclear []string
 	// until is the end of the slice.
 	until time.Time
 }
@@ -136,10 +139,16 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 		op.Stage = retry.StageDeleted
 	}
 	awaiting := onlyAwaits(input, op, before)
+	recorded := req.Previous
 	if awaiting {
 		req = awaitRequest(req)
 	} else if req, err = readUnsettled(ctx, p, req, input.Operation.Action, before); err != nil {
 		return nil, op, err
+	}
+	byCloudControl := req.OwnStack == nil && (chosen.route == provider.RouteCloudControl || routeOf(input, op, before) == provider.RouteHandOver)
+	var unclear []string
+	if !awaiting && (byCloudControl || resourcetype.IsEventBus(req.Type)) {
+		req.Previous, unclear = withoutUndeclaredLinks(req, recorded, input.SharedLinks)
 	}
 	if len(input.Resend.Properties) > 0 {
 		req.Previous = resend.Previous(req.Previous, req.Properties, input.Resend.Properties, input.Resend.Names)
@@ -147,7 +156,7 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 	req.Release = e.released(o)
 	c := &providerCall{
 		input: input, provider: p, route: chosen.route, req: req, before: before, deleting: deleting, awaiting: awaiting, until: until,
-		byCloudControl: req.OwnStack == nil && (chosen.route == provider.RouteCloudControl || routeOf(input, op, before) == provider.RouteHandOver),
+		byCloudControl: byCloudControl, unclear: unclear,
 	}
 	if err := e.substitute(ctx, c, op, chosen.provider); err != nil {
 		return withoutRequest(ctx, op, err)
@@ -251,6 +260,7 @@ func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall
 		return e.leaveUnfinished(ctx, c, stopped(op, "the run has stopped spreading the new version"), provider.Unfinished{Spreading: true}, progress)
 	}
 
+	progress.NotInForce = progress.NotInForce.And(provider.UnclearItems(c.unclear))
 	op, err = e.succeed(ctx, op, c.input, c.route, c.before, progress)
 	if err != nil || c.req.OwnStack == nil {
 		return op, err

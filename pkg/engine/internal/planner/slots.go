@@ -86,6 +86,7 @@ func newStackSlots(ref addrs.StackRef, record *state.Record, wanted map[string]w
 	for _, id := range ids {
 		s.add(id, s.deleted)
 		s.addLinks(id)
+		s.addAddress(id)
 	}
 	return s
 }

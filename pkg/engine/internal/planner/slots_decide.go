@@ -402,9 +402,12 @@ func (d *decision) warnOfRivals(held []holding) {
 			if other.Change != request.SlotKept || d.has(other.SlotHolder) && !other.Inline && other.LogicalID > h.LogicalID {
 				continue
 			}
+			next := "Give both the same, merged content, and deploy. Then remove one of them, which does not empty the slot."
+			if other.Inline && h.slot.Kind == resourcetype.BusStatement {
+				next = "Remove " + h.LogicalID + ", and give the statement in the Policy of " + d.name(other) + " another Sid in the same deploy."
+			}
 			d.warn("slot_shared", h.LogicalID, h.LogicalID+" and "+d.name(other)+" overwrite each other",
-				"both are the "+h.slot.String()+", and only the one that was deployed last is in force",
-				"Give both the same, merged content, and deploy. Then remove one of them, which does not empty the slot.")
+				"both are the "+h.slot.String()+", and only the one that was deployed last is in force", next)
 			return
 		}
 	}

@@ -47,7 +47,11 @@ func (s *stackSlots) addLinks(id string) {
 }
 
 // needsOtherEnds reports whether a change of a link depends on stacks outside the deployment. Only IAM's links commonly span stacks.
+// The refusals for an event bus and an address need those stacks too.
 func (s *stackSlots) needsOtherEnds(h holding) bool {
+	if s.changesStatement(h) || s.losesAddress(h) {
+		return true
+	}
 	if !h.link.InIAM || h.slot.Secret || h.endDeleted {
 		return false
 	}
@@ -61,7 +65,7 @@ func (d *decision) shareLinks() {
 	heldBy := map[string]string{}
 	removesSome := map[string]bool{}
 	for _, h := range d.holdings {
-		if !h.Inline || h.Change == request.SlotKept {
+		if !h.Inline || h.Change == request.SlotKept || h.slot.IsAddress() {
 			continue
 		}
 
@@ -118,7 +122,7 @@ func (f *File) LinkIsShared(account, logicalID string, l slot.Link) bool {
 
 // DeclaresLink reports whether a deployed resource declares a link, with the same content if that has any.
 func DeclaresLink(region string, r *state.Resource, l slot.Link) bool {
-	if l.Secret || !slices.ContainsFunc(slotsOf(region, r), l.Same) {
+	if l.Secret || !slices.ContainsFunc(SlotsOf(region, r), l.Same) {
 		return false
 	}
 	item, _ := l.Item.(map[string]any)

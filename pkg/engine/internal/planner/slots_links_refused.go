@@ -9,21 +9,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 )
 
 // This file refuses the moves of a declaration that could lose what it declares.
 
-// refuseUnsafeMoves reports the inline policies and the statements of event buses that can't move in one deploy.
+// refuseUnsafeMoves reports the inline policies, the statements of event buses and the associations of addresses that can't move in one deploy.
 func (d *decision) refuseUnsafeMoves() {
 	for _, h := range d.holdings {
 		_, quota := resourcetype.InlinePolicyQuota(h.slot.Kind)
 		switch {
 		case h.Inline && h.arrives() && quota > 0:
 			d.refuseChangedPolicy(h)
-		case resourcetype.IsBusStatement(h.slot.Kind) && h.leaves() && !d.changes[h.LogicalID].Retain:
+		case h.slot.Kind == resourcetype.BusStatement && h.leaves() && !d.changes[h.LogicalID].Retain && d.wanted != nil:
 			d.refuseMovedStatement(h)
+		case d.changesStatement(h):
+			d.refuseSharedStatement(h)
+		case d.losesAddress(h):
+			d.guardAddress(h)
 		}
 	}
 }
@@ -50,27 +55,32 @@ func (d *decision) refuseChangedPolicy(h holding) {
 }
 
 // refuseMovedStatement refuses the removal of an AWS::Events::EventBusPolicy if the Policy of its bus has a statement with the same ID.
+// A rollback could not restore the content of the statement.
 func (d *decision) refuseMovedStatement(h holding) {
-	if len(h.slot.Parts) < 2 {
-		return // No template declares the default bus.
-	}
-	sid := h.slot.Parts[0]
-	busName := h.slot.Parts[1]
-	hasSid := func(statement any) bool {
-		found, _ := jsonvalue.Field(statement, "Sid")
-		return found == sid
-	}
-
-	for _, id := range slices.Sorted(maps.Keys(d.wanted)) {
-		bus := workingstate.Entry(d.record, id)
-		if bus == nil || !resourcetype.IsEventBus(bus.ResourceType) || bus.PhysicalID != busName {
-			continue
+	for _, bus := range d.rivals(h) {
+		if bus.Inline {
+			d.refuse(h, "removing "+h.LogicalID+" would also remove a statement of "+d.name(bus), "both are the "+h.slot.String(),
+				"Give the statement in the Policy of "+d.name(bus)+" another Sid.")
+			return
 		}
-		statement, _ := jsonvalue.Field(d.wanted[id].Properties, "Policy", "Statement")
-		statements, _ := statement.([]any)
-		if hasSid(statement) || slices.ContainsFunc(statements, hasSid) {
-			d.refuse(h, "removing "+h.LogicalID+" would also remove a statement of "+id, "both have the statement "+sid+" of the event bus "+busName,
-				"Give the statement in the Policy of "+id+" another Sid.")
+	}
+}
+
+// changesStatement reports whether a holding is a statement that an update adds to the Policy of an event bus, or removes from it.
+func (s *stackSlots) changesStatement(h holding) bool {
+	_, stays := s.wanted[h.LogicalID]
+	isUpdate := stays && s.changes[h.LogicalID].Action != diff.ActionReplace
+	return h.slot.Kind == resourcetype.BusStatement && h.Inline && h.Change != request.SlotKept && isUpdate
+}
+
+// refuseSharedStatement refuses a change of a bus's Policy that would overwrite or remove the statement of an AWS::Events::EventBusPolicy.
+func (d *decision) refuseSharedStatement(h holding) {
+	for _, other := range d.rivals(h) {
+		comesAfter := other.arrives() && d.has(other.SlotHolder) && slices.Contains(d.wanted[other.LogicalID].Dependencies, h.LogicalID)
+		if other.remains() && !comesAfter {
+			d.refuse(h, "the change of the Policy of "+h.LogicalID+" would erase the statement of "+d.name(other), "both are the "+h.slot.String(),
+				"Give "+d.name(other)+" another StatementId.")
+			return
 		}
 	}
 }

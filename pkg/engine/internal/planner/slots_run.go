@@ -71,7 +71,7 @@ func SlotStillHeld(region string, record *state.Record, deleted *state.Resource,
 		return false
 	}
 	for id, r := range record.Resources {
-		if held := slotsOf(region, r); len(held) > 0 && r != deleted && stays(id) {
+		if held := SlotsOf(region, r); len(held) > 0 && r != deleted && stays(id) {
 			open = slices.DeleteFunc(open, func(sl slot.Slot) bool { return slices.ContainsFunc(held, sl.Same) })
 		}
 	}

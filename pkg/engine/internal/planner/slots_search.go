@@ -70,8 +70,11 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 func ownersIn(ref addrs.StackRef, record *state.Record) (owners []request.SlotHolder) {
 	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
 		r := record.Resources[id]
-		for _, sl := range slotsOf(ref.Region, r) {
+		for _, sl := range SlotsOf(ref.Region, r) {
 			owners = append(owners, holdingOf(ref, id, sl, !slot.Occupies(r.ResourceType), r).SlotHolder)
+		}
+		for _, sl := range slot.AddressInUse(ref.Region, r.ResourceType, r.PhysicalID, r.Properties) {
+			owners = append(owners, holdingOf(ref, id, sl, true, nil).SlotHolder)
 		}
 		if h, subscribes := subscriberOf(ref, id, r.ResourceType, r.ResolvedProperties()); subscribes {
 			owners = append(owners, h)
@@ -80,8 +83,8 @@ func ownersIn(ref addrs.StackRef, record *state.Record) (owners []request.SlotHo
 	return owners
 }
 
-// slotsOf returns the slots that a deployed resource fills, including its inline ones and its links.
-func slotsOf(region string, r *state.Resource) []slot.Slot {
+// SlotsOf returns the slots that a deployed resource fills, including its inline ones and its links.
+func SlotsOf(region string, r *state.Resource) []slot.Slot {
 	sent := r.ResolvedProperties()
 	slots := slot.Of(region, r.ResourceType, sent)
 	for _, l := range slot.LinksAndInline(region, r.ResourceType, r.PhysicalID, sent) {

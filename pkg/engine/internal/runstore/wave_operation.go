@@ -118,6 +118,7 @@ type OperationInput struct {
 	TwoPartName  bool     `json:"twoPartName,omitempty"`
 	Yielding     []string `json:"yielding,omitempty"`
 	// SharedLinks has the keys of the links that the operation adds or gives up, and that another resource declares too.
+	// For an update, it also has those that only other resources of the stack declare on its resource.
 	SharedLinks []string `json:"sharedLinks,omitempty"`
 	// NameEnd is the end of a new resource's generated name, and NameGeneration counts the resource's generated names.
 	NameEnd        string `json:"nameEnd,omitempty"`

@@ -35,6 +35,25 @@ func (s *StackTurn) sharedLinks(planned plan.Operation, in runstore.OperationInp
 			keys = append(keys, l.Key)
 		}
 	}
+
+	if in.Operation.Action == plan.ActionUpdate && len(before)+len(after) > 0 {
+		keys = append(keys, s.othersLinks(planned, physicalID, slices.Concat(before, after))...)
+	}
+	return keys
+}
+
+// othersLinks returns the sorted keys of the links that only other entries of the state declare on a resource. An update that finds one of
+// them in AWS then knows that it is not an old item of its own.
+func (s *StackTurn) othersLinks(planned plan.Operation, physicalID string, own []slot.Link) (keys []string) {
+	for id, r := range s.working.Record.Resources {
+		for _, sl := range planner.SlotsOf(s.Header.Stack.Region, r) {
+			isOwn := id == planned.LogicalID || slices.ContainsFunc(own, func(l slot.Link) bool { return l.Same(sl) })
+			if !isOwn && !sl.IsHidden() && slices.Contains(sl.Parts, physicalID) {
+				keys = append(keys, sl.Key)
+			}
+		}
+	}
+	slices.Sort(keys)
 	return keys
 }
 
