@@ -99,15 +99,15 @@ func (c *comparison) stopped() bool {
 		if d.Severity != diag.Error {
 			c.diags = append(c.diags, d)
 		} else if first {
-			c.holdBack(d)
+			c.holdBack(d, c.template)
 		}
 	}
 	return false
 }
 
-// holdBack keeps an error until all stacks of the deployment are planned.
-func (c *comparison) holdBack(d diag.Diagnostic) {
-	from := &origins{tree: c.stack.Constructs, template: c.template, record: c.working.Persisted}
+// holdBack keeps an error until all stacks of the deployment are planned. t is the stack's template, or nil.
+func (c *planning) holdBack(d diag.Diagnostic, t *template.Template) {
+	from := &origins{tree: c.stack.Constructs, template: t, record: c.working.Persisted}
 	c.plan.lateErrors = append(c.plan.lateErrors, from.locate(diag.Diagnostics{d}).InStack(c.stack.Name)...)
 }
 

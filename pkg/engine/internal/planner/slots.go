@@ -40,6 +40,8 @@ type stackSlots struct {
 	holdings []holding
 	// deleted has the names of the resources that the plan deletes.
 	deleted map[string]bool
+	// inRollback is true for the destroy of a nested stack whose creation is rolled back.
+	inRollback bool
 }
 
 // holding is one slot of one resource.

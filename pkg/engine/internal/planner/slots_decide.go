@@ -312,7 +312,7 @@ func (d *decision) release(held []holding) {
 		case h.Change == request.SlotRemoved && next.Change == request.SlotCreated && !next.Inline:
 			d.HeldBy[id] = d.name(next) // it takes over the whole entry
 			return
-		case d.refuseLastingPolicy(h, next):
+		case d.refuseLastingPolicy(h, next, len(held) == 1):
 			return // An edit would take the slot out of the state, and the next round would miss the error.
 		default:
 			kept, by = append(kept, h.slot), d.name(next)
@@ -351,18 +351,26 @@ func mayOutlast(h, next holding) bool {
 // canRewrite reports whether this stack's run can send the document of an owner again.
 func (d *decision) canRewrite(owner holding) bool { return d.has(owner.SlotHolder) && !owner.Inline }
 
-// refuseLastingPolicy reports the error if a deploy would forget a policy that may stay in force. A destroy has no template in which the
-// user could align the policies, and it may be part of a rollback, so it only gets the warning of restore.
-func (d *decision) refuseLastingPolicy(h, next holding) bool {
+// refuseLastingPolicy reports the error if a command would forget a policy that may stay in force. A rollback must go on, and a destroy
+// leaves a retained policy in force on purpose, so these only get the warning of restore. sole is true if the policy has no other slot.
+func (d *decision) refuseLastingPolicy(h, next holding, sole bool) bool {
 	destroys := d.wanted == nil
-	if destroys || !next.remains() || d.canRewrite(next) || !mayOutlast(h, next) {
+	if d.inRollback || (destroys && d.changes[h.LogicalID].Retain) || !next.remains() || d.canRewrite(next) || !mayOutlast(h, next) {
 		return false
 	}
 
+	advice := "First deploy " + h.LogicalID + " with the same policy document as " + d.name(next) + ". Then repeat this command."
+	if destroys && sole {
+		advice += " If you no longer have its template, run " + d.revertCommand(next) + " and " + addrs.RemoveCommand(d.ref, h.LogicalID) + " instead of that deploy."
+	}
 	d.refuse(h, "the policy of "+h.LogicalID+" might stay in force",
-		"the "+h.slot.String()+" would not be deleted, because "+d.name(next)+" holds it too, with another policy",
-		"First deploy "+h.LogicalID+" with the same policy document as "+d.name(next)+". Then repeat this deploy.")
+		"the "+h.slot.String()+" would not be deleted, because "+d.name(next)+" holds it too, with another policy", advice)
 	return true
+}
+
+// revertCommand returns the command that puts the policy of an owner in force again.
+func (d *decision) revertCommand(owner holding) string {
+	return tasks.DriftCommand(addrs.StackRef{Account: d.ref.Account, Region: owner.Region, Name: owner.Stack}, "--revert")
 }
 
 // restore handles the removal of one of two owners.
@@ -374,8 +382,7 @@ func (d *decision) restore(h, next holding) {
 	case !d.canRewrite(next):
 		d.warn(codes.NotInForce, h.LogicalID, "the policy of "+h.LogicalID+" may stay in force",
 			"the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
-			"Run "+tasks.DriftCommand(addrs.StackRef{Account: d.ref.Account, Region: next.Region, Name: next.Stack}, "--revert")+
-				" afterwards to restore the policy of "+next.LogicalID+".")
+			"Run "+d.revertCommand(next)+" afterwards to restore the policy of "+next.LogicalID+".")
 	case !slices.Contains(next.Resource.UnsettledProperties, document):
 		d.Edits = append(d.Edits, SlotEdit{LogicalID: next.LogicalID, Rewrite: document})
 	}

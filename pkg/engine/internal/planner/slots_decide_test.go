@@ -120,18 +120,31 @@ func TestADeployDoesNotForgetAPolicyThatMayStayInForce(t *testing.T) {
 	}
 }
 
-func TestADestroyWarnsOfAPolicyThatMayStayInForce(t *testing.T) {
+func TestADestroyDoesNotForgetAPolicyThatMayStayInForce(t *testing.T) {
 	ref := addrs.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
 	other := addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: "Other"}
 	recordOf := func(text string) *state.Record {
 		return &state.Record{Resources: map[string]*state.Resource{"Policy": {ResourceType: queuePolicy, Properties: on(text, "a")}}}
 	}
 
-	removal := newStackSlots(ref, recordOf("wide"), nil, []diff.Change{{LogicalID: "Policy", Action: diff.ActionDelete}})
-	got := removal.Decide(ownersIn(other, recordOf("narrow")), nil).Diags
+	for name, c := range map[string]struct {
+		retained, inRollback bool
+		code                 string
+	}{
+		"a destroy is refused":          {code: "slot_conflict"},
+		"a retained policy is reported": {retained: true, code: codes.NotInForce},
+		"a rollback goes on":            {inRollback: true, code: codes.NotInForce},
+	} {
+		t.Run(name, func(t *testing.T) {
+			removal := newStackSlots(ref, recordOf("wide"), nil, []diff.Change{{LogicalID: "Policy", Action: diff.ActionDelete, Retain: c.retained}})
+			removal.inRollback = c.inRollback
 
-	if len(got) != 1 || got[0].Code != codes.NotInForce {
-		t.Errorf("got %v, want a warning with the code %s", got, codes.NotInForce)
+			got := removal.Decide(ownersIn(other, recordOf("narrow")), nil).Diags
+
+			if len(got) != 1 || got[0].Code != c.code {
+				t.Errorf("got %v, want the code %s", got, c.code)
+			}
+		})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -17,7 +18,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
+	"github.com/slipway-cdk/slipway/pkg/template"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -134,7 +137,7 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 			c.plan.file.Slots = edits
 			c.plan.file.SharedLinks = outcome.Links
 			showSlotEdits(&c.result, c.working.Persisted, edits, outcome.HeldBy)
-			c.reportSlots(outcome.Diags)
+			c.reportSlots(outcome.Diags, c.template)
 			return nil
 		}
 		edits = append(edits, outcome.Edits...)
@@ -145,13 +148,14 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 	}
 }
 
-func (c *comparison) reportSlots(diags diag.Diagnostics) {
+// reportSlots adds the diagnostics of a decision. t is nil for a destroy.
+func (c *planning) reportSlots(diags diag.Diagnostics, t *template.Template) {
 	for _, d := range diags {
 		if d.Severity == diag.Error {
 			d.Severity = c.at.severity()
 		}
 		if d.Severity == diag.Error && c.at.pass == deploymentPass {
-			c.holdBack(d) // A later stack may give up the slot.
+			c.holdBack(d, t) // A later stack may give up the slot.
 		} else {
 			c.diags = append(c.diags, d)
 		}
@@ -231,6 +235,7 @@ func (c *comparison) withPlaceholders(value, expression any, place string) any {
 func (c *planning) keepHeldSlots(ctx context.Context) error {
 	p := c.plan
 	p.slots.initial = newStackSlots(c.stack.StackRef, p.current, nil, p.View.Changes)
+	p.slots.initial.inRollback = situationOf(c.req).command == runlog.CommandRollback || nested.DestroysInRollback(c.req)
 	outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, p.slots.initial, c.slotSearch())
 	p.file.Slots = outcome.Edits
 	p.file.SharedLinks = outcome.Links
@@ -241,7 +246,7 @@ func (c *planning) keepHeldSlots(ctx context.Context) error {
 			p.file.Plan.Operations[i].Retain = true
 		}
 	}
-	c.diags = append(c.diags, outcome.Diags...)
+	c.reportSlots(outcome.Diags, nil)
 	return err
 }
 
