@@ -53,8 +53,8 @@ func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[
 	return &merged, nil
 }
 
-// readBeforeReplacing reads the configuration that a facet is about to replace. Each update ends with an ordinary read, so a role that is
-// denied that read can't finish the update, and must not erase settings first. A denial of the additional calls only causes a warning.
+// readBeforeReplacing reads the configuration that a facet is about to replace, including the settings that need a call of their own. A
+// denial fails the update, because the write would reset whatever is unread.
 func (m *machine[C]) readBeforeReplacing(ctx context.Context, c *Call[C], f Facet[C]) (Live, error) {
 	reading := *c
 	reading.Properties = collections.Merge(c.Previous)
@@ -65,15 +65,9 @@ func (m *machine[C]) readBeforeReplacing(ctx context.Context, c *Call[C], f Face
 	}
 
 	denial := *m.errors.wrap(err)
-	reading.AlsoRead = nil
-	live, err = m.read(ctx, &reading)
-	if m.errors.IsKind(err, provider.KindAccessDenied) {
-		denial.NoEffect = !c.Repeat && !c.pos.Written
-		return Live{}, &denial
-	}
-
-	c.Warn("the update may have reset settings that the template lacks, because they can't be read: " + denial.Message)
-	return live, err
+	denial.Message = "the update would reset the settings that it can't read: " + denial.Message
+	denial.NoEffect = !c.Repeat && !c.pos.Written
+	return Live{}, &denial
 }
 
 // overlay applies the changes of a template to a live configuration.

@@ -52,18 +52,23 @@ func updateWithDeniedReads(t *testing.T, denied func(*Call[*store]) bool) (map[s
 }
 
 func TestAConfigurationThatCannotBeReadIsNotReplaced(t *testing.T) {
-	live, err := updateWithDeniedReads(t, func(*Call[*store]) bool { return true })
+	for name, denied := range map[string]func(*Call[*store]) bool{
+		"every read is denied":           func(*Call[*store]) bool { return true },
+		"only a separate call is denied": func(c *Call[*store]) bool { return len(c.AlsoRead) > 0 },
+	} {
+		live, err := updateWithDeniedReads(t, denied)
 
-	if failure, _ := errors.AsType[*provider.Error](err); failure == nil || !failure.NoEffect {
-		t.Errorf("the error is %v, want one without an effect", err)
-	}
-	if live["State"] != "DISABLED" {
-		t.Errorf("the rule is %v, want it to stay disabled", live)
+		if failure, _ := errors.AsType[*provider.Error](err); failure == nil || !failure.NoEffect {
+			t.Errorf("%s: the error is %v, want one without an effect", name, err)
+		}
+		if want := map[string]any{"Description": "old", "State": "DISABLED"}; !Same("", "", live, want) {
+			t.Errorf("%s: the rule is %v, want %v", name, live, want)
+		}
 	}
 }
 
 func TestAnUpdateKeepsTheSettingsThatItMayRead(t *testing.T) {
-	live, err := updateWithDeniedReads(t, func(c *Call[*store]) bool { return len(c.AlsoRead) > 0 })
+	live, err := updateWithDeniedReads(t, func(*Call[*store]) bool { return false })
 	if err != nil {
 		t.Fatal(err)
 	}
