@@ -116,3 +116,47 @@ func TestTheRoutesOfALaterStackAreServedByASecondDeploy(t *testing.T) {
 		same(w, "the deployment after a third deploy", current, snapshotOf(w, "Api"))
 	}
 }
+
+func TestRoutesAreNotServedWhileTheStackOfTheirDeploymentIsNotSelected(t *testing.T) {
+	api := func(deployment string) appStack {
+		return appStack{name: "Api", template: publishing(restAPI(deployment, nil), ref("Api"))}
+	}
+	app := func(uri string) appStack {
+		return appStack{name: "App", template: one("Get", restMethod(importOf("out"), uri))}
+	}
+	for name, repair := range map[string][]appStack{
+		"both stacks are deployed":      {api("Snapshot"), app("b")},
+		"the API gets a new deployment": {api("Later")},
+		"the route is restored":         {app("a")},
+	} {
+		w := newWorld(t, name)
+		w.succeeded(w.deployAll(api("Snapshot"), app("a")))
+		w.succeeded(w.deployAll(app("a")))
+		first := snapshotOf(w, "Api")
+
+		for range 2 {
+			h := w.deployAll(app("b"))
+			same(w, "the result", runlog.ResultPartial, h.Result)
+			same(w, "the failure is not_in_force", true, h.Failure.HasCode(codes.NotInForce))
+		}
+
+		w.succeeded(w.deployAll(repair...))
+		same(w, "the deployment is replaced", repair[0].name == "Api", snapshotOf(w, "Api") != first)
+		if repair[0].name == "Api" {
+			w.succeeded(w.deployAll(app("b")))
+		}
+	}
+}
+
+func TestAStageWithAutoDeployServesTheRoutesOfAnotherStack(t *testing.T) {
+	for autoDeploy, want := range map[bool]runlog.Result{true: runlog.ResultSucceeded, false: runlog.ResultPartial} {
+		w := newWorld(t, string(want))
+		app := func(uri string) appStack {
+			properties := object{"ApiId": importOf("out"), "IntegrationType": "HTTP_PROXY", "IntegrationUri": uri}
+			return appStack{name: "App", template: one("Target", typed("ApiGatewayV2::Integration", properties))}
+		}
+		w.succeeded(w.deployAll(appStack{name: "Api", template: publishing(webSocketAPI("a", autoDeploy), ref("Api"))}, app("a")))
+
+		same(w, "the result", want, w.deployAll(app("b")).Result)
+	}
+}

@@ -32,6 +32,8 @@ type apiPlan struct {
 	remembering []*Stack
 	// automatic and manual say whether there are stages with and without AutoDeploy.
 	automatic, manual bool
+	// unselected has the deployments in other stacks. It is set only by findUnselected.
+	unselected unselectedDeployments
 }
 
 // route is a change of anything that a deployment's snapshot has, such as a method or the API's policy.
@@ -59,8 +61,9 @@ func (a *apiPlan) supersededIDs() []string {
 	return collections.SortUnique(append(a.deployedIDs(), a.leaving...))
 }
 
-// deployedIDs returns the physical IDs that the declared deployments have before the deploy.
-func (a *apiPlan) deployedIDs() (ids []string) {
+// deployedIDs returns the physical IDs that the declared and the unselected deployments have before the deploy.
+func (a *apiPlan) deployedIDs() []string {
+	ids := slices.Clone(a.unselected.ids)
 	for _, n := range a.deployments {
 		if deployed := workingstate.Entry(n.plan.current, n.name); deployed != nil {
 			ids = append(ids, deployed.PhysicalID)
@@ -178,8 +181,12 @@ func (a *apiPlan) addDeclared(api resourcetype.API, n node) {
 	case api.Deployment:
 		a.deployments = append(a.deployments, n)
 	case api.Stage:
-		automatic := api.DeploysItself(n.plan.desired[n.name])
-		a.automatic = a.automatic || automatic
-		a.manual = a.manual || !automatic
+		a.addStage(api, n.plan.desired[n.name])
 	}
+}
+
+func (a *apiPlan) addStage(api resourcetype.API, properties map[string]any) {
+	automatic := api.DeploysItself(properties)
+	a.automatic = a.automatic || automatic
+	a.manual = a.manual || !automatic
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"context"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
@@ -17,9 +18,14 @@ import (
 const routesOfRemovedStack = "removed"
 
 // forecastAPIs sets Forecast.APIs. The plans must be final.
-func (d *deployment) forecastAPIs() {
+func (d *deployment) forecastAPIs(ctx context.Context) error {
 	plans := withNested(d.plans)
-	for _, a := range apiPlans(plans) {
+	apis := apiPlans(plans)
+	if err := d.findUnselected(ctx, apis); err != nil {
+		return err
+	}
+
+	for _, a := range apis {
 		if a.deploysItself() {
 			continue
 		}
@@ -39,6 +45,7 @@ func (d *deployment) forecastAPIs() {
 			}
 		}
 	}
+	return nil
 }
 
 // missedRoutes returns the changed routes of an API that its deployments will not serve after this deploy.
@@ -59,7 +66,8 @@ func (a *apiPlan) changeFor(p *Stack, missed []route) (crossstack.APIChange, boo
 	missed = slices.DeleteFunc(slices.Clone(missed), elsewhere)
 	earlier, outdated := a.outdatedBy(p)
 	learnsDeployments := outdated && earlier.Any && len(a.deployments) > 0
-	if len(routes) == 0 && !learnsDeployments {
+	stillUnserved := outdated && !earlier.Any && len(a.unselected.ids) > 0
+	if len(routes) == 0 && !learnsDeployments && !stillUnserved {
 		return crossstack.APIChange{}, false
 	}
 
@@ -71,8 +79,8 @@ func (a *apiPlan) changeFor(p *Stack, missed []route) (crossstack.APIChange, boo
 		snapshot.Routes = earlier.Routes
 	}
 
-	// The deployments may be in a stack that is not deployed now, or be created before the routes change.
-	snapshot.Any = len(a.deployments) == 0 || (len(missed) > 0 && len(a.created) > 0)
+	// The deployments may be unknown, or be created before the routes change.
+	snapshot.Any = len(a.deployments)+len(a.unselected.ids) == 0 || (len(missed) > 0 && len(a.created) > 0)
 	if !snapshot.Any {
 		snapshot.Deployments = a.supersededIDs()
 	}
@@ -81,6 +89,11 @@ func (a *apiPlan) changeFor(p *Stack, missed []route) (crossstack.APIChange, boo
 	if len(missed) > 0 {
 		change.Certain = slices.ContainsFunc(missed, func(r route) bool { return !r.change.Speculative })
 		change.Unserved = unservedWarning(p, slices.Concat(a.created, a.deployments)[0], missed)
+	}
+	if len(a.unselected.ids) > 0 || a.unselected.denied {
+		// If the routes were outdated already, this deploy may restore those that are served.
+		change.Certain = !outdated && slices.ContainsFunc(routes, func(r route) bool { return !r.change.Speculative })
+		change.Unserved = a.unselectedWarning(p)
 	}
 	return change, true
 }

@@ -101,7 +101,9 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 	}
 	d.diags = append(d.diags, d.noticeLeft(ctx, req, plans)...)
 	d.markSuccessors(ctx)
-	d.forecastAPIs()
+	if err := d.forecastAPIs(ctx); err != nil {
+		return err
+	}
 	d.runNestedForPaths()
 	return nil
 }

@@ -37,11 +37,9 @@ type doomedStore struct {
 // warnOfOtherUsers names the stacks outside the deployment that use a store which it deletes. It reads the states of the store's region
 // once, and nothing if no published store is deleted.
 func (d *deployment) warnOfOtherUsers(ctx context.Context) (diags diag.Diagnostics, _ error) {
-	selected := map[addrs.StackRef]bool{}
 	byPlace := map[addrs.StackRef][]doomedStore{}
 	for _, p := range withNested(d.plans) {
 		place := addrs.StackRef{Account: p.View.Account, Region: partition.Region(p.View.Region)}
-		selected[addrs.StackRef{Account: place.Account, Region: place.Region, Name: state.OutermostStack(p.View.Stack)}] = true
 		if stores := p.doomedStores(); len(stores) > 0 {
 			byPlace[place] = append(byPlace[place], stores...)
 		}
@@ -51,7 +49,7 @@ func (d *deployment) warnOfOtherUsers(ctx context.Context) (diags diag.Diagnosti
 	}
 	for _, place := range slices.SortedFunc(maps.Keys(byPlace), inOrder) {
 		stores := byPlace[place]
-		users, err := d.findUsers(ctx, place, selected, stores)
+		users, err := d.findUsers(ctx, place, stores)
 		if awscall.Denied(err) {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, Stack: stores[0].plan.View.Stack, Summary: "it could not be checked whether other stacks use the stateful resources that are deleted",
@@ -96,15 +94,41 @@ func (p *Stack) doomedStores() (stores []doomedStore) {
 }
 
 // findUsers returns, for each store, the outermost stacks of a region that use it and are not selected.
-func (d *deployment) findUsers(ctx context.Context, place addrs.StackRef, selected map[addrs.StackRef]bool, stores []doomedStore) ([][]string, error) {
-	stacks, err := d.States.ListAccount(ctx, place.Account)
+func (d *deployment) findUsers(ctx context.Context, place addrs.StackRef, stores []doomedStore) ([][]string, error) {
+	stacks, used, err := inspectUnselected(ctx, d, place, func(rec *state.Record) []bool {
+		return collections.Map(stores, func(s doomedStore) bool { return s.isUsedIn(rec) })
+	})
 	if err != nil {
 		return nil, err
+	}
+
+	users := make([][]string, len(stores))
+	for i, at := range stacks {
+		for k, uses := range used[i] {
+			if uses {
+				users[k] = append(users[k], state.OutermostStack(at.Name))
+			}
+		}
+	}
+	return users, nil
+}
+
+// inspectUnselected returns the stacks of a region that are outside the deployment, and what inspect finds in the state of each.
+func inspectUnselected[T any](ctx context.Context, d *deployment, place addrs.StackRef, inspect func(*state.Record) T) ([]addrs.StateAddress, []T, error) {
+	selected := map[addrs.StackRef]bool{}
+	for _, p := range d.plans {
+		selected[addrs.StackRef{Account: p.View.Account, Region: partition.Region(p.View.Region), Name: state.OutermostStack(p.View.Stack)}] = true
+	}
+
+	stacks, err := d.States.ListAccount(ctx, place.Account)
+	if err != nil {
+		return nil, nil, err
 	}
 	stacks = slices.DeleteFunc(stacks, func(at addrs.StateAddress) bool {
 		return at.Region != place.Region || selected[addrs.StackRef{Account: place.Account, Region: at.Region, Name: state.OutermostStack(at.Name)}]
 	})
-	used := make([][]bool, len(stacks))
+
+	found := make([]T, len(stacks))
 	var reads errgroup.Group
 	reads.SetLimit(concurrentReads)
 	for i, at := range stacks {
@@ -117,22 +141,11 @@ func (d *deployment) findUsers(ctx context.Context, place addrs.StackRef, select
 				_, transient := runstore.AsDiagnostics(err) // A damaged state is left out.
 				return transient
 			}
-			used[i] = collections.Map(stores, func(s doomedStore) bool { return s.isUsedIn(rec) })
+			found[i] = inspect(rec)
 			return nil
 		})
 	}
-	if err := reads.Wait(); err != nil {
-		return nil, err
-	}
-	users := make([][]string, len(stores))
-	for i, at := range stacks {
-		for k, uses := range used[i] {
-			if uses {
-				users[k] = append(users[k], state.OutermostStack(at.Name))
-			}
-		}
-	}
-	return users, nil
+	return stacks, found, reads.Wait()
 }
 
 // isUsedIn reports whether a stack has the store's name, and is not among the readers that protect it.
