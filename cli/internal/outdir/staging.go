@@ -46,6 +46,20 @@ func (s *Staging) Begin(dir string) (end func(), err error) {
 // HasAssets reports whether there are new assets.
 func (s *Staging) HasAssets() bool { return len(s.added) > 0 }
 
+// Added returns the paths of the new assets.
+func (s *Staging) Added() []string {
+	return collections.Map(s.added, func(name string) string { return filepath.Join(s.dir, name) })
+}
+
+// Remove discards one of the new assets.
+func (s *Staging) Remove(path string) error {
+	if err := removeAsset(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the asset %s may not match its hash, so delete it before the next deploy: %w", path, err)
+	}
+	s.added = slices.DeleteFunc(s.added, func(name string) bool { return name == filepath.Base(path) })
+	return nil
+}
+
 // Keep accepts the new assets.
 func (s *Staging) Keep() {
 	if s.dir != "" {
@@ -56,10 +70,9 @@ func (s *Staging) Keep() {
 
 // Discard removes the new assets. After an error, the next call tries again.
 func (s *Staging) Discard() error {
-	for ; len(s.added) > 0; s.added = s.added[1:] {
-		path := filepath.Join(s.dir, s.added[0])
-		if err := removeAsset(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("the asset %s may not match its hash, so delete it before the next deploy: %w", path, err)
+	for _, path := range s.Added() {
+		if err := s.Remove(path); err != nil {
+			return err
 		}
 	}
 	s.Keep()
