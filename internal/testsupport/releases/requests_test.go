@@ -18,7 +18,7 @@ import (
 const (
 	requestKeys = `accepted after again app assets audit caller cleanup command consented createdAt deferCleanup forecast from holder images
 		inboxKey keptKeys links moves newerCdk notBefore of options planRun readOnly region reverts roleAsked root runId salt showPlan shownIn skipped
-		slots stacks uncompared unreviewed upload version watch width writers`
+		slots stacks uncompared unreviewed upload version waits watch width writers`
 	stackKeys = `account accountPrefix approval assetNames assetUses assets cdkStorage constructs defaults dependsOn displaces displayName
 		expectedState inherits label moved name nested noEcho notificationArns parameters part passed redirected region restore
 		revertDenied role tags templateKey terminationProtection unchanged warnings`

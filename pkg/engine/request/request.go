@@ -144,6 +144,8 @@ type Planned struct {
 	Uncompared []string `json:"uncompared,omitempty"`
 	// Writers has the names of the shared settings that each nested stack may write, by the stack's name. Such stacks take turns.
 	Writers map[string][]string `json:"writers,omitempty"`
+	// Waits has the logical IDs that a resource waits for although its template does not say so. Each key is "STACK/LOGICAL-ID".
+	Waits map[string][]string `json:"waits,omitempty"`
 	// KeptKeys has the encryption keys that are retained because data that stays in AWS needs them. It maps a key's physical ID to that data.
 	KeptKeys map[string]string `json:"keptKeys,omitempty"`
 	// Forecast is what the plan of the deployment knows about the values between stacks.

@@ -248,33 +248,6 @@ func TestAStatementMovesIntoItsEventBusOnlyUnderAnotherID(t *testing.T) {
 	w.succeeded(w.deploy(bus("shop2")))
 }
 
-func TestALinkCantMoveToAStackThatHidesItsValues(t *testing.T) {
-	w := newWorld(t)
-	w.strays = true
-	member := func(group any, user string) object {
-		return resourceOfType("AWS::IAM::UserToGroupAddition", object{"GroupName": group, "Users": []any{user}})
-	}
-	group := object{"Fn::GetAtt": []any{"Kid", "Outputs.Group"}}
-	stacks := func(version string, inOld, inNew object) []appStack {
-		inner := one("T", showing(version))
-		inner["Outputs"] = object{"Group": object{"Value": object{"Fn::GetAtt": []any{"T", "DisplayName"}}}}
-		kid, nested := w.nesting(inner, nil, nil)
-		return []appStack{
-			{name: "New", template: resources(collections.Merge(inNew, object{"Kid": kid})), nested: nested},
-			{name: "Old", template: resources(collections.Merge(inOld, object{"Filler": showing("x")}))},
-		}
-	}
-	w.succeeded(w.deployAll(stacks("1", object{"Link": member("admins", "ann")}, nil)...))
-
-	w.failed(w.deployAll(stacks("2", nil, object{"Moved": member(group, "ann")})...), says("might remove what Moved adds"))
-
-	w.succeeded(w.deployAll(stacks("admins", object{"Link": member("admins", "ann")}, nil)...))
-	w.succeeded(w.deployAll(stacks("admins", nil, object{"Moved": member(group, "ann")})...))
-
-	w.succeeded(w.deployAll(stacks("admins", object{"Link": member("devs", "ann")}, nil)...))
-	w.succeeded(w.deployAll(stacks("3", nil, object{"Unrelated": member(group, "bob")})...))
-}
-
 func TestANewSubscriberWaitsForTheOwnerOfItsBucket(t *testing.T) {
 	w := newWorld(t)
 	w.succeeded(w.deployAll(subscriber("Base", "1", true)))

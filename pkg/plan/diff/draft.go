@@ -29,6 +29,9 @@ func (d *differ) withDrafts(r *template.Resource, desired map[string]any) map[st
 	return dr.fill(nil, r.Properties, desired).(map[string]any)
 }
 
+// HasUnknownPart reports whether a text from an intrinsic.Unknown.Draft contains a placeholder.
+func HasUnknownPart(text string) bool { return strings.Contains(text, unknownPrefix) }
+
 // draftOf returns the PropertyChange.Draft of a value, or nil. Within an object or a list it leaves out a Base64-encoded draft, which
 // would pass for a known value.
 func draftOf(v any) any {

@@ -40,6 +40,9 @@ const (
 	zoneDelegation      = "Custom::CrossAccountZoneDelegation"
 )
 
+// IsBucketNotifications reports whether a type is the CDK's custom resource for the notifications of a bucket.
+func IsBucketNotifications(typeName string) bool { return typeName == bucketNotifications }
+
 // NotifyingBucket returns the bucket of the CDK's custom resource for notifications, and whether its handler writes the bucket's whole
 // configuration. The bucket is "" for another type, or if it is not known.
 func NotifyingBucket(typeName string, properties map[string]any) (bucket string, managed bool) {

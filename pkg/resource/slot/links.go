@@ -44,28 +44,45 @@ func linkItems(r resourcetype.Link, properties map[string]any) []any {
 	return itemsOf(properties[r.List])
 }
 
-// MayDeclare reports whether a new resource has a link with a Placeholder that could turn out to be the link known.
-func MayDeclare(typeName string, properties map[string]any, known Slot) bool {
+// MayDeclare reports whether a resource has a link that is the link known, or could turn out to be. A Placeholder may stand for a value,
+// for an item or for a whole list. physicalID is "" for a new resource.
+func MayDeclare(typeName, physicalID string, properties map[string]any, known Slot) bool {
 	for _, r := range resourcetype.LinksOf(typeName) {
-		if r.Kind != known.Kind {
-			continue
+		items := linkItems(r, properties)
+		if list, unknown := properties[r.List].(Placeholder); unknown {
+			items = []any{list}
 		}
-		for _, item := range linkItems(r, properties) {
-			var pending, differs bool
-			for i, name := range r.Values {
-				name = strings.TrimSuffix(name, "?")
-				value := linkValue(name, "", properties, item)
-				_, unknown := value.(Placeholder)
-				part, _ := text(value)
-				pending = pending || unknown
-				differs = differs || (!unknown && canonicalInLink(name, part) != canonicalInLink(name, known.Parts[i]))
-			}
-			if pending && !differs {
-				return true
-			}
+		if r.Kind == known.Kind && slices.ContainsFunc(items, func(item any) bool { return mayBeLink(r, physicalID, properties, item, known) }) {
+			return true
 		}
 	}
 	return false
+}
+
+func mayBeLink(r resourcetype.Link, physicalID string, properties map[string]any, item any, known Slot) bool {
+	for i, name := range r.Values {
+		name = strings.TrimSuffix(name, "?")
+		if isUnknownInLink(name, properties, item) {
+			continue
+		}
+
+		part, _ := text(linkValue(name, physicalID, properties, item))
+		part = canonicalInLink(name, part)
+		other := canonicalInLink(name, known.Parts[i])
+		if part != other && (!r.InIAM || !strings.EqualFold(part, other)) {
+			return false
+		}
+	}
+	return true
+}
+
+// isUnknownInLink reports whether an entry of resourcetype.Link.Values is a Placeholder, or lies in one.
+func isUnknownInLink(name string, properties map[string]any, item any) bool {
+	if _, unknown := linkValue(name, "", properties, item).(Placeholder); unknown {
+		return true
+	}
+	i := strings.LastIndexByte(name, '.')
+	return i >= 0 && isUnknownInLink(name[:i], properties, item)
 }
 
 // LinksAndInline returns the links and the inline slots of a resource.

@@ -122,6 +122,7 @@ func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request,
 	own.Forecast = p.Forecast
 	own.KeptKeys = d.keptKeys
 	own.Writers = d.writers
+	own.Waits = p.slots.waits
 	if isDeploy {
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
 		own.Accepted = d.accepted

@@ -297,6 +297,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		Changes: collections.Map(c.result.Changes, worstCase), Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
 		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
+	file.Plan = withWaits(file.Plan, c.stack.Name, c.req.Waits)
 	c.plan.releaseKeysFirst()
 	c.plan.showEmptying(entriesIn(ws.Persisted, c.pending))
 	var early diag.Diagnostics

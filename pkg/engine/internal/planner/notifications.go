@@ -1,10 +1,10 @@
 package planner
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -12,6 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // The CDK's handler for the notifications of a bucket clears more than its resource has written. For a bucket that its stack owns, each
@@ -54,30 +56,118 @@ func (s *stackSlots) rewritesNotifications() bool {
 	return false
 }
 
-// subscribers returns those that exist after the deployment. The new ones have the change request.SlotCreated.
-func (d *deployment) subscribers() (all []request.SlotHolder) {
-	planned := d.initialSlots()
-	for _, s := range planned {
-		for _, id := range slices.Sorted(maps.Keys(s.wanted)) {
-			h, subscribes := subscriberOf(s.ref, id, s.wanted[id].Type, s.wanted[id].Properties)
-			if !subscribes {
-				continue
-			}
-			if workingstate.Entry(s.record, id) == nil {
-				h.Change = request.SlotCreated
-			}
-			all = append(all, h)
+// notifier is a resource that writes the notifications of a bucket.
+type notifier struct {
+	request.SlotHolder
+	account string
+	// at is the zero value for a stack outside the deployment.
+	at place
+	// bucket is the result of bucketOf. It is not set for a stack outside the deployment.
+	bucket string
+}
+
+func newNotifier(p *Stack, id, bucket string) notifier {
+	ref := p.ref()
+	h := request.SlotHolder{Key: subscriberKey(ref.Account, bucket), Stack: ref.Name, Region: ref.Region, LogicalID: id}
+	return notifier{SlotHolder: h, account: ref.Account, at: place{p, id}, bucket: bucket}
+}
+
+// mayReach reports whether a request of n may concern the bucket of a subscriber.
+func (n notifier) mayReach(subscriber notifier) bool {
+	if subscriber.Change == request.SlotCreated && (n.bucket == "" || subscriber.bucket == "") {
+		return n.account == subscriber.account
+	}
+	return n.bucket != "" && n.Key == subscriber.Key
+}
+
+// bucketOf returns the name of the bucket in the properties of a notifier, or "" if it may be any. A new bucket whose name is generated
+// gets a name from its logical ID.
+func (d *deployment) bucketOf(p *Stack, typeName string, properties map[string]any) (bucket string, managed bool) {
+	bucket, managed = resourcetype.NotifyingBucket(typeName, properties)
+	sources := d.newResourcesIn(p, intrinsic.HasUnknown(properties[bucketName]))
+	if len(sources) == 1 && sources[0].in.desired[sources[0].logicalID][bucketName] == nil {
+		bucket = sources[0].logicalID + " of stack " + sources[0].in.View.Stack
+	}
+	return bucket, managed
+}
+
+// bucketName is the property that names the bucket, in a notifier and in the bucket itself.
+const bucketName = "BucketName"
+
+// senderOf returns the notifier that sends the request of a change. ok is false if the change sends no such request.
+func (d *deployment) senderOf(p *Stack, c diff.Change) (n notifier, managed, ok bool) {
+	if !resourcetype.IsBucketNotifications(c.Type) || !sendsRequest(c) || c.Leftover != "" || p.slots.initial == nil {
+		return n, false, false
+	}
+
+	properties := d.bestKnown(p, c.LogicalID)
+	if c.Action == diff.ActionDelete {
+		properties = p.slots.initial.propertiesSent(c)
+	}
+	bucket, managed := d.bucketOf(p, c.Type, properties)
+	return newNotifier(p, c.LogicalID, bucket), managed, true
+}
+
+// rewritersIn returns the resources of a stack that write the whole notification configuration of their bucket.
+func (d *deployment) rewritersIn(p *Stack) (owners []notifier) {
+	for _, c := range p.View.Changes {
+		if n, managed, ok := d.senderOf(p, c); ok && managed {
+			owners = append(owners, n)
+		}
+	}
+	return owners
+}
+
+// subscribers returns those that exist after the deployment. Those that may be new to their bucket have the change request.SlotCreated.
+func (d *deployment) subscribers() (all []notifier) {
+	for _, p := range withNested(d.plans) {
+		if p.slots.initial == nil {
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(p.slots.initial.wanted)) {
+			all = append(all, d.subscriptionsOf(p, id)...)
 		}
 	}
 
+	planned := d.initialSlots()
 	for _, account := range slices.Sorted(maps.Keys(d.owners.found)) {
 		for _, h := range d.owners.found[account] {
 			if !slices.ContainsFunc(planned, func(s *stackSlots) bool { return s.ref.Account == account && s.has(h) }) {
-				all = append(all, h)
+				all = append(all, notifier{SlotHolder: h, account: account})
 			}
 		}
 	}
 	return all
+}
+
+// subscriptionsOf returns a resource as a subscriber, if it is one. One whose bucket may or may not change is returned for both cases.
+func (d *deployment) subscriptionsOf(p *Stack, id string) []notifier {
+	typeName := p.slots.initial.wanted[id].Type
+	if !resourcetype.IsBucketNotifications(typeName) {
+		return nil
+	}
+	properties := d.bestKnown(p, id)
+	bucket, managed := d.bucketOf(p, typeName, properties)
+	if managed {
+		return nil
+	}
+
+	added := newNotifier(p, id, bucket)
+	added.Change = request.SlotCreated
+	was := workingstate.Entry(p.slots.initial.record, id)
+	if was == nil {
+		return []notifier{added}
+	}
+
+	deployed, _ := resourcetype.NotifyingBucket(was.ResourceType, was.ResolvedProperties())
+	kept := newNotifier(p, id, deployed)
+	switch {
+	case bucket == "" && intrinsic.HasUnknown(properties[bucketName]) != nil:
+		return []notifier{kept, added}
+	case bucket == deployed:
+		return []notifier{kept}
+	}
+	return []notifier{added}
 }
 
 // outermostIndex returns the index of the plan that has a stack of an account, or -1. It is also -1 if a stack has errors.
@@ -89,96 +179,52 @@ func (d *deployment) outermostIndex(account, region, name string) int {
 	return slices.IndexFunc(d.req.Stacks, func(s request.Stack) bool { return s.Account == account && s.Region == region && s.Name == root.Name })
 }
 
-// orderSubscribers makes the stack of a new subscriber wait for the stack that rewrites the bucket's notifications, unless that one has to
-// wait for it.
-func (d *deployment) orderSubscribers() {
-	for _, h := range d.subscribers() {
-		for _, s := range d.initialSlots() {
-			if h.Change != request.SlotCreated || !s.rewrites(h.Key) {
-				continue
-			}
-			owner := d.outermostIndex(s.ref.Account, s.ref.Region, s.ref.Name)
-			subscriber := d.outermostIndex(s.ref.Account, h.Region, h.Stack)
-			if owner < 0 || subscriber < 0 || owner == subscriber {
-				continue
-			}
-
-			order, _ := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
-			ownerID := order[owner].ID()
-			subscriberID := order[subscriber].ID()
-			if !resolver.DependsOn(order, ownerID, subscriberID) && !resolver.DependsOn(order, subscriberID, ownerID) {
-				d.plans[subscriber].Reads = append(d.plans[subscriber].Reads, ownerID)
-			}
-		}
+// hasResource reports whether the state has a resource with the given physical ID.
+func (s *stackSlots) hasResource(physicalID string) bool {
+	if s.record == nil {
+		return false
 	}
-}
-
-// rewrites reports whether the plan writes the whole notification configuration of the bucket with the given subscriberKey.
-func (s *stackSlots) rewrites(key string) bool {
-	for _, c := range s.changes {
-		bucket, managed := resourcetype.NotifyingBucket(c.Type, s.propertiesSent(c))
-		if managed && sendsRequest(c) && subscriberKey(s.ref.Account, bucket) == key {
-			return true
-		}
-	}
-	return false
-}
-
-// writeOrder reports whether the request of a bucket's owner, which may be a delete, precedes that of a new subscriber in another stack.
-type writeOrder func(owner addrs.StackRef, subscriber request.SlotHolder, deletes bool) bool
-
-// writesFirst is the writeOrder of the deployment.
-func (d *deployment) writesFirst(owner addrs.StackRef, subscriber request.SlotHolder, deletes bool) bool {
-	i := d.outermostIndex(owner.Account, owner.Region, owner.Name)
-	k := d.outermostIndex(owner.Account, subscriber.Region, subscriber.Stack)
-	if i < 0 || k < 0 || i == k {
-		return true // The deployment fails anyway, or the template orders its nested stacks.
-	}
-
-	order, cleanups := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
-	_, deferred := cleanups[order[i].ID()]
-	return resolver.DependsOn(order, order[k].ID(), order[i].ID()) && (!deletes || !deferred)
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.record.Resources)), func(r *state.Resource) bool { return r.PhysicalID == physicalID })
 }
 
 // checkNotifications refuses the requests that would erase the notifications of a subscriber.
 func (d *deployment) checkNotifications() (diags diag.Diagnostics) {
 	subscribers := d.subscribers()
 	for _, p := range withNested(d.plans) {
-		if p.slots.initial == nil {
-			continue
-		}
 		for _, c := range p.View.Changes {
-			if sendsRequest(c) && c.Leftover == "" {
-				diags = append(diags, p.slots.initial.refuseErasure(c, subscribers, d.writesFirst)...)
-			}
+			diags = append(diags, d.refuseErasure(p, c, subscribers)...)
 		}
 	}
 	return diags
 }
 
-func (s *stackSlots) refuseErasure(c diff.Change, subscribers []request.SlotHolder, first writeOrder) diag.Diagnostics {
+func (d *deployment) refuseErasure(p *Stack, c diff.Change, subscribers []notifier) diag.Diagnostics {
+	s := p.slots.initial
 	deletes := c.Action == diff.ActionDelete
-	bucket, managed := resourcetype.NotifyingBucket(c.Type, s.propertiesSent(c))
-	if bucket == "" || (!managed && !deletes) || s.deleted[bucket] {
+	sender, managed, ok := d.senderOf(p, c)
+	if !ok || (!managed && !deletes) || s.deleted[sender.bucket] {
 		return nil
 	}
 
-	key := subscriberKey(s.ref.Account, bucket)
-	i := slices.IndexFunc(subscribers, func(other request.SlotHolder) bool {
+	i := slices.IndexFunc(subscribers, func(other notifier) bool {
 		switch {
-		case other.Key != key:
+		case !sender.mayReach(other):
 			return false
-		case !s.has(other):
-			return managed && (other.Change != request.SlotCreated || !first(s.ref, other, deletes))
+		case !managed:
+			return s.has(other.SlotHolder)
 		}
-		comesLater := !deletes && other.Change == request.SlotCreated && s.dependsOn(other.LogicalID, c.LogicalID)
-		return !comesLater
+		return other.Change != request.SlotCreated || !d.writesFirst(sender, other, c)
 	})
 	if i < 0 {
 		return nil
 	}
+	return s.erasure(c, sender, subscribers[i], managed)
+}
 
-	other := s.name(holding{SlotHolder: subscribers[i]})
+// erasure returns the error for a request that would erase the notifications of a subscriber.
+func (s *stackSlots) erasure(c diff.Change, sender, subscriber notifier, managed bool) diag.Diagnostics {
+	other := s.name(holding{SlotHolder: subscriber.SlotHolder})
+	bucket := cmp.Or(sender.bucket, "that it names")
 	d := diag.Diagnostic{
 		Severity: diag.Error, Stack: s.ref.Name, LogicalID: c.LogicalID,
 		Summary: c.LogicalID + " would erase the notifications of " + other,
@@ -189,8 +235,12 @@ func (s *stackSlots) refuseErasure(c diff.Change, subscribers []request.SlotHold
 	case !managed:
 		d.Detail = "at a Delete, its handler removes all notifications that this stack has added to the bucket " + bucket
 		d.Next = "If it was only renamed, run `slipway refactor --write` first. Otherwise remove both in one deploy, and add " + other + " again in the next."
-	case deletes:
+	case c.Action == diff.ActionDelete:
 		d.Next += " Deploy that while " + c.LogicalID + " is still in the app, and remove it afterwards."
+	}
+	if sender.bucket == "" || sender.Key != subscriber.Key {
+		d.Summary = c.LogicalID + " might erase the notifications of " + other
+		d.Detail += ", and the plan can't tell whether " + other + " uses the same bucket"
 	}
 	return diag.Diagnostics{d}
 }

@@ -51,6 +51,7 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 		orderSharers(d.req, d.plans)
 	}
 	d.orderSubscribers()
+	d.orderPossibleMoves()
 	if err := d.judge(ctx, ofSlots); err != nil {
 		return err
 	}

@@ -1,13 +1,11 @@
 package planner
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -83,33 +81,4 @@ func (d *decision) refuseSharedStatement(h holding) {
 			return
 		}
 	}
-}
-
-// hiddenLinkConflicts reports each new resource that may declare a link which another stack of the deployment removes, if an output of a
-// nested stack hides whether it does. Other unknown values usually belong to new resources, which have no links yet.
-func hiddenLinkConflicts(planned []*stackSlots) (diags diag.Diagnostics) {
-	for _, s := range planned {
-		for _, id := range slices.Sorted(maps.Keys(s.wanted)) {
-			want := s.wanted[id]
-			if !want.ReadsNested || workingstate.Entry(s.record, id) != nil {
-				continue
-			}
-			for _, from := range planned {
-				i := slices.IndexFunc(from.holdings, func(old holding) bool {
-					removed := old.Change == request.SlotEmptied && !old.endDeleted && !from.changes[old.LogicalID].Retain
-					return removed && old.link.Kind != "" && slot.MayDeclare(want.Type, want.Properties, old.slot)
-				})
-				if i < 0 || from == s || from.ref.Account != s.ref.Account {
-					continue
-				}
-				old := from.holdings[i]
-				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, Stack: s.ref.Name, LogicalID: id, Summary: s.name(old) + " might remove what " + id + " adds",
-					Detail: "it gives up the " + old.slot.String() + ", and the values of " + id + " are not known before the deploy",
-					Next:   "Deploy the changes of the nested stacks of " + s.ref.Name + " first. Add " + id + " and change " + s.name(old) + " in the next deploy.",
-				})
-			}
-		}
-	}
-	return diags
 }

@@ -30,6 +30,8 @@ type slotPlan struct {
 	initial *stackSlots
 	// between is the value for request.Request.Slots.
 	between []request.SlotHolder
+	// waits is the value for request.Planned.Waits. Only an outermost stack has it.
+	waits map[string][]string
 }
 
 // slotSharing is what the first plans of a deployment have shown about slots.
@@ -63,7 +65,7 @@ func (d *deployment) initialSlots() (initial []*stackSlots) {
 }
 
 func (d *deployment) checkHiddenSlotConflicts() diag.Diagnostics {
-	return append(hiddenSlotConflicts(d.sharing.initial), hiddenLinkConflicts(d.sharing.initial)...)
+	return append(hiddenSlotConflicts(d.sharing.initial), d.refusePossibleMoves()...)
 }
 
 // orderSharers makes stacks that create the same shared slot run one after the other.
@@ -87,7 +89,8 @@ func orderSharers(req request.Request, plans []*Stack) {
 // decideSlots decides on the slots of one stack. search is nil in the stack's own run. The state of other stacks is read only if the
 // plan depends on it, and once in each deployment for the warning about two owners.
 func (planner Planner) decideSlots(ctx context.Context, req request.Request, account string, s *stackSlots, search *slotSearch) (slotOutcome, error) {
-	if !s.NeedsSearch() && (planner.owners == nil || !s.HoldsForeignSlots()) {
+	looksForNewOwner := planner.owners == nil && s.givesUpAnnouncedLink(req.Slots)
+	if !s.NeedsSearch() && !looksForNewOwner && (planner.owners == nil || !s.HoldsForeignSlots()) {
 		return s.Decide(nil, req.Slots), nil
 	}
 	stored, warnings, err := search.Owners(ctx, account)
@@ -135,7 +138,7 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 		outcome.Edits = append(outcome.Edits, renamed...)
 		if len(outcome.Edits) == 0 || round == slotRounds {
 			c.plan.file.Slots = edits
-			c.plan.file.SharedLinks = outcome.Links
+			c.plan.file.SharedLinks = s.shareUnknownLinks(outcome.Links, c.req.Slots)
 			showSlotEdits(&c.result, c.working.Persisted, edits, outcome.HeldBy)
 			c.reportSlots(outcome.Diags, c.template)
 			return nil
