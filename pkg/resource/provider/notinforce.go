@@ -11,6 +11,9 @@ import (
 // NotInForce is the part of a finished create or update that is known to have had no effect. The operation is not rolled back. Its
 // properties stay unsettled, so that the next deploy sends them again, and the deploy ends as PARTIAL.
 //
+// In a rollback, it is what the revert has not restored. The rollback is then incomplete, and keeps the resources that those properties
+// refer to. A change that AWS can never revert, such as grown storage, is not reported.
+//
 // The texts are stored and printed without redaction, so they quote no value.
 type NotInForce struct {
 	// Properties are the top-level properties that AWS does not have as the template declares them.

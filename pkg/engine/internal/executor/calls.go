@@ -260,7 +260,7 @@ func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall
 		return e.leaveUnfinished(ctx, c, stopped(op, "the run has stopped spreading the new version"), provider.Unfinished{Spreading: true}, progress)
 	}
 
-	progress.NotInForce = progress.NotInForce.And(provider.UnclearItems(c.unclear))
+	progress.NotInForce = progress.NotInForce.And(provider.UnclearItems(c.unclear)).And(c.input.Unrestored)
 	op, err = e.succeed(ctx, op, c.input, c.route, c.before, progress)
 	if err != nil || c.req.OwnStack == nil {
 		return op, err

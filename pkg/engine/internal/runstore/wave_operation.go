@@ -86,6 +86,8 @@ type OperationInput struct {
 	Resend Resend `json:"resend,omitzero"`
 	// Former is the runlog.Op.Former of the update that this operation rolls back.
 	Former json.RawMessage `json:"former,omitempty"`
+	// Unrestored is what a revert is known not to restore before it starts. It becomes part of the operation's NotInForce.
+	Unrestored *provider.NotInForce `json:"unrestored,omitempty"`
 	// Restores is set if this operation rolls back an update that has overwritten drift or an accepted value.
 	Restores *Restores `json:"restores,omitempty"`
 	// Revert is set if the update reverts drift. Overwrites is true if the plan has found that it overwrites some, or an accepted value.
