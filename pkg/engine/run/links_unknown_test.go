@@ -90,6 +90,45 @@ func TestALinkStaysIfItMovesToValuesThatThePlanDoesNotKnow(t *testing.T) {
 	}
 }
 
+// withUndecidedKid returns a stack whose nested stack can't be compared, because a condition needs the attribute of a new resource.
+func (w *world) withUndecidedKid(name, lookupID string, outer, inner object) appStack {
+	template := resources(collections.Merge(inner, object{"KidFiller": with(showing("x"), object{"Condition": "C"})}))
+	template["Parameters"] = object{"P": text}
+	template["Conditions"] = object{"C": object{"Fn::Equals": []any{ref("P"), "x"}}}
+	kid, nested := w.nesting(template, object{"P": att(lookupID, "Value")}, nil)
+
+	s := filled(name, collections.Merge(outer, object{lookupID: lookup("x"), "Kid": kid}))
+	s.nested = nested
+	return s
+}
+
+func TestALinkStaysIfItLeavesAStackThatCantBeCompared(t *testing.T) {
+	link := manifestOf(`[{"kind":"Namespace","metadata":{"name":"shop"}}]`)
+	for _, dependsOn := range [][]string{nil, {"Old"}} {
+		w := newWorld(t)
+		exists := w.watchLink(linkKinds()["a manifest"])
+		w.answerLookups()
+		w.succeeded(w.deployAll(w.withUndecidedKid("Old", "First", nil, object{"Link": link})))
+
+		w.succeeded(w.deployAll(w.withUndecidedKid("Old", "Second", nil, nil), filled("New", object{"Moved": link}, dependsOn...)))
+
+		same(w, "the link exists after the move", true, *exists)
+	}
+}
+
+func TestALinkCantLeaveAnUncomparedStackForItsOwnFamily(t *testing.T) {
+	link := manifestOf(`[{"kind":"Namespace","metadata":{"name":"shop"}}]`)
+	w := newWorld(t)
+	w.answerLookups()
+	w.succeeded(w.deployAll(w.withUndecidedKid("App", "First", nil, object{"Link": link})))
+
+	h := w.deployAll(w.withUndecidedKid("App", "Second", object{"Moved": link}, nil))
+
+	w.failed(h, says("Link of stack App~Kid might remove what Moved adds"))
+	w.succeeded(w.deployAll(w.withUndecidedKid("App", "Second", nil, nil)))
+	w.succeeded(w.deployAll(w.withUndecidedKid("App", "Second", object{"Moved": link}, nil)))
+}
+
 func TestALinkIsRemovedIfTheUnknownValuesTurnOutToDiffer(t *testing.T) {
 	w := newWorld(t)
 	w.answerLookups()

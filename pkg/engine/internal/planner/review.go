@@ -51,6 +51,9 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 		orderSharers(d.req, d.plans)
 	}
 	d.orderSubscribers()
+	if err := d.loadUnseenLinks(ctx); err != nil {
+		return err
+	}
 	d.orderPossibleMoves()
 	if err := d.judge(ctx, ofSlots); err != nil {
 		return err

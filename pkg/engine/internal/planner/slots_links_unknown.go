@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"context"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -30,6 +32,31 @@ type possibleMove struct {
 	logicalID string
 }
 
+// loadUnseenLinks sets slotPlan.unseen. It reads a state only for a stack that could not be compared.
+func (d *deployment) loadUnseenLinks(ctx context.Context) error {
+	all := withNested(d.plans)
+	if d.at.command != runlog.CommandDeploy || len(all) == 1 {
+		return nil
+	}
+
+	for _, p := range all {
+		root := d.outermostIndex(p.View.Account, p.View.Region, p.View.Stack)
+		if root < 0 || !p.changesUnseen() {
+			continue
+		}
+
+		rec, err := d.States.Of(d.req.Stacks[root].State().Named(p.View.Stack)).Look(ctx)
+		if state.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		p.slots.unseen = newStackSlots(p.ref(), rec, nil, nil)
+	}
+	return nil
+}
+
 // possibleMoves returns the moves of links that the plans can neither show nor rule out.
 func (d *deployment) possibleMoves() (moves []possibleMove) {
 	if d.at.command != runlog.CommandDeploy {
@@ -43,7 +70,7 @@ func (d *deployment) possibleMoves() (moves []possibleMove) {
 				if to == from || to.View.Account != from.View.Account || (!old.link.InIAM && to.View.Region != from.View.Region) {
 					continue
 				}
-				for _, id := range d.possibleOwners(to, old) {
+				for _, id := range d.possibleOwners(to, old, from.slots.unseen != nil) {
 					moves = append(moves, possibleMove{from, to, old, id})
 				}
 			}
@@ -54,6 +81,10 @@ func (d *deployment) possibleMoves() (moves []possibleMove) {
 
 // linksGivenUp returns the links that a stack may remove.
 func (d *deployment) linksGivenUp(p *Stack) []holding {
+	if s := p.slots.unseen; s != nil {
+		return slices.DeleteFunc(slices.Clone(s.holdings), func(h holding) bool { return h.link.Kind == "" })
+	}
+
 	s := p.slots.initial
 	if s == nil {
 		return nil
@@ -69,8 +100,9 @@ func (d *deployment) linksGivenUp(p *Stack) []holding {
 	})
 }
 
-// possibleOwners returns the values of possibleMove.logicalID in a stack.
-func (d *deployment) possibleOwners(p *Stack, link holding) (ids []string) {
+// possibleOwners returns the values of possibleMove.logicalID in a stack. unseen is true if no plan shows the removal of the link, so that
+// even a known new owner is not accounted for.
+func (d *deployment) possibleOwners(p *Stack, link holding, unseen bool) (ids []string) {
 	if p.changesUnseen() {
 		return []string{""}
 	}
@@ -83,7 +115,11 @@ func (d *deployment) possibleOwners(p *Stack, link holding) (ids []string) {
 		if !sendsRequest(s.changes[id]) || !d.mayDeclare(p, id, link.slot) {
 			continue
 		}
-		if !slices.ContainsFunc(s.holdings, func(h holding) bool { return h.LogicalID == id && h.Key == link.Key && h.remains() }) {
+
+		accountedFor := func(h holding) bool {
+			return h.LogicalID == id && h.Key == link.Key && (h.Change == request.SlotKept || (h.arrives() && !unseen))
+		}
+		if !slices.ContainsFunc(s.holdings, accountedFor) {
 			ids = append(ids, id)
 		}
 	}
@@ -221,7 +257,7 @@ func (s *stackSlots) shareUnknownLinks(shared map[string][]string, planned []req
 // refusePossibleMoves reports the possible moves within a family of nested stacks.
 func (d *deployment) refusePossibleMoves() (diags diag.Diagnostics) {
 	for _, m := range d.possibleMoves() {
-		if m.from.outermost() != m.to.outermost() || d.deletesAnEnd(m.old.slot) || m.onlyFollowsValues() {
+		if m.from.outermost() != m.to.outermost() || d.deletesAnEnd(m.old.slot) || m.noDeclarationChanges() {
 			continue
 		}
 
@@ -230,10 +266,14 @@ func (d *deployment) refusePossibleMoves() (diags diag.Diagnostics) {
 		if added == "" {
 			added = "stack " + m.to.View.Stack
 		}
+		detail := "it gives up the " + m.old.slot.String() + ", and the values of " + added + " are not known before the deploy"
+		if m.from.slots.unseen != nil {
+			detail = "it has the " + m.old.slot.String() + ", and its stack can't be compared before the deploy"
+		}
+
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, Stack: m.to.View.Stack, LogicalID: m.logicalID, Summary: old + " might remove what " + added + " adds",
-			Detail: "it gives up the " + m.old.slot.String() + ", and the values of " + added + " are not known before the deploy",
-			Next:   "Change " + old + " in one deploy, and " + added + " in another.",
+			Detail: detail, Next: "Change " + old + " in one deploy, and " + added + " in another.",
 		})
 	}
 	return diags
@@ -246,7 +286,12 @@ func (d *deployment) deletesAnEnd(link slot.Slot) bool {
 	})
 }
 
-// onlyFollowsValues reports whether no declaration moves: both resources exist, and only values that they refer to may change.
-func (m possibleMove) onlyFollowsValues() bool {
-	return m.logicalID != "" && m.to.slots.initial.changes[m.logicalID].Speculative && m.from.slots.initial.changes[m.old.LogicalID].Speculative
+// noDeclarationChanges reports whether neither plan shows an edit of its resource. Such a move is only a guess, which refuses nothing.
+func (m possibleMove) noDeclarationChanges() bool {
+	if m.logicalID == "" {
+		return m.from.slots.unseen != nil
+	}
+
+	oldIsEdited := m.from.slots.unseen == nil && !m.from.slots.initial.changes[m.old.LogicalID].Speculative
+	return !oldIsEdited && m.to.slots.initial.changes[m.logicalID].Speculative
 }

@@ -28,6 +28,8 @@ import (
 type slotPlan struct {
 	// initial describes the plan before any edit of the state.
 	initial *stackSlots
+	// unseen is set for a stack that could not be compared. It describes the worst case, in which the stack gives up all that it has.
+	unseen *stackSlots
 	// between is the value for request.Request.Slots.
 	between []request.SlotHolder
 	// waits is the value for request.Planned.Waits. Only an outermost stack has it.
