@@ -85,6 +85,8 @@ type SidecarExtensions struct {
 	RefusedDeletes Field[[]RefusedDelete] `key:"refusedDeletes"`
 	// ConsentedDeletes lists the deletes that a deploy had consent for, and has postponed or failed to do.
 	ConsentedDeletes Field[[]ConsentedDelete] `key:"consentedDeletes"`
+	// Unstable lists the physical IDs of the services and distributions that a run has changed, and that no run has seen stable since.
+	Unstable Field[[]string] `key:"unstable"`
 	// ReportedOrphans lists the orphans of which a successful deploy has warned. Later plans don't warn of them again.
 	ReportedOrphans Field[[]string] `key:"reportedOrphans"`
 	// Reuses has the reuses of each run, as a map[string][]workingstate.OrphanDecision.

@@ -51,8 +51,8 @@ type Sidecar struct {
 	// Retained lists the logical IDs of resources that were removed from the state but still exist in AWS. A new resource with such a logical
 	// ID must not get the same generated name. The field is used only for older stacks, which have no Record.StackInstanceID.
 	Retained []string `json:"retained,omitempty"`
-	// InUse lists the resources whose deletion a deploy has postponed, because they were still in use. It maps each logical ID to the ECS
-	// services and CloudFront distributions that were using the resource.
+	// InUse lists the resources whose deletion a deploy has postponed, because they may still be in use. It maps each logical ID to the
+	// resources that had not been seen stable: to their logical IDs, or to their paths if they are in another stack.
 	InUse map[string][]string `json:"inUse,omitempty"`
 	// Assets lists the assets that the stack uses. It is nil in the sidecar of an earlier release.
 	Assets *AssetUse `json:"assets,omitempty"`

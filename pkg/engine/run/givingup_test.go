@@ -65,13 +65,21 @@ func TestARunWaitsForAServiceThatDropsAnImport(t *testing.T) {
 	}
 	failing := resources(object{"Service": importing["Resources"].(object)["Service"], "Bad": failingAfter("Service")})
 
-	for name, mode := range map[string]provider.WaitMode{"a deploy": provider.WaitDefault, "a deploy with --no-wait": provider.WaitNone} {
-		t.Run(name, func(t *testing.T) {
-			w, waits := deployed(t, importing)
-			w.succeeded(deploy(w, plain, request.Options{Wait: mode}))
-			same(w, "the full waits", "update Service", waits.take())
-		})
-	}
+	t.Run("a deploy", func(t *testing.T) {
+		w, waits := deployed(t, importing)
+		w.succeeded(deploy(w, plain, request.Options{}))
+		same(w, "the full waits", "update Service", waits.take())
+	})
+
+	t.Run("a deploy with --no-wait keeps the import instead", func(t *testing.T) {
+		w, waits := deployed(t, importing)
+		w.succeeded(deploy(w, plain, request.Options{Wait: provider.WaitNone}))
+		same(w, "the full waits", "", waits.take())
+		same(w, "the imports", 1, len(w.record("App").Imports))
+
+		w.succeeded(deploy(w, plain, request.Options{}))
+		same(w, "the imports after the next deploy", 0, len(w.record("App").Imports))
+	})
 
 	t.Run("an automatic rollback", func(t *testing.T) {
 		w, waits := deployed(t, plain)

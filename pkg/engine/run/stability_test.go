@@ -216,9 +216,9 @@ func TestADeployWaitsOnlyIfSomethingInAnotherStackCanTell(t *testing.T) {
 		"a check of a cross-region export": {app: storing(exporting), want: "create Site"},
 		"a check of a stored name":         {app: storing(putting), want: "create Site"},
 		"a service that moves":             {app: moving, want: "create Service"},
-		"a service that moves, --no-wait":  {app: moving, mode: provider.WaitNone, want: "create Service"},
+		"a service that moves, --no-wait":  {app: moving, mode: provider.WaitNone},
 		"the parent deletes what was used": {app: usesParents, want: "update Service"},
-		"the parent deletes, --no-wait":    {app: usesParents, mode: provider.WaitNone, want: "update Service"},
+		"the parent deletes, --no-wait":    {app: usesParents, mode: provider.WaitNone},
 		"a check of a nested output": {want: "update Service", app: func(w *world, v string) []appStack {
 			return withKid(w, resources(checking(att("Kid", "Outputs.Service"))(v)), nestedBackend(v), nil)
 		}},

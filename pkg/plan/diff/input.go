@@ -64,6 +64,8 @@ type Input struct {
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
 	// Again is the set of resources that must be updated even if their properties are unchanged.
 	Again map[string]bool
+	// Awaited is the set of resources whose wait the deploy takes over although they are not unfinished.
+	Awaited map[string]bool
 	// Recreated has, by logical ID, the IDs, names and ARNs of resources that an earlier run or the parent stack has recreated since that
 	// resource was written.
 	Recreated map[string][]string

@@ -162,13 +162,15 @@ func (d *decision) updateCustomType() {
 	d.Speculative = false
 }
 
-// takeOverWait makes sure that an unfinished resource gets an operation, even if none of its properties turns out to change.
+// takeOverWait makes sure that an unfinished resource, or one of Input.Awaited, gets an operation, even if none of its properties turns out
+// to change.
 func (d *decision) takeOverWait() {
+	isFinished := unfinished.Of(d.was) == nil
 	switch {
-	case unfinished.Of(d.was) == nil:
+	case isFinished && !d.in.Awaited[d.LogicalID]:
 	case d.Action == ActionNone:
 		d.Action = ActionUpdate
-		d.Unfinished = unfinished.Awaits(d.was)
+		d.Unfinished = isFinished || unfinished.Awaits(d.was)
 	case d.Action == ActionUpdate:
 		d.Speculative = false
 	}

@@ -106,8 +106,10 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	found := provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread, Mark: live.mark}
 	found.Code = live.Code
 	if req.Wait == provider.WaitFull && req.Properties == nil {
-		level, err := m.level(ctx, m.call(req, &position{ID: req.PhysicalID}))
+		pos := &position{ID: req.PhysicalID}
+		level, err := m.level(ctx, m.call(req, pos))
 		found.Unstable = err != nil || level < Settled
+		found.Failing = pos.failing
 	}
 	return found, nil
 }

@@ -83,3 +83,6 @@ func (c *Call[C]) NotInForce(missed provider.NotInForce) {
 
 // Waiting says what the operation waits for if the current step ends in a wait. See provider.Progress.Waiting.
 func (c *Call[C]) Waiting(sentence string) { c.pos.waiting = sentence }
+
+// Failing reports that the resource is failing, and not only slow. It does not end a wait. See provider.Snapshot.Failing.
+func (c *Call[C]) Failing() { c.pos.failing = true }

@@ -92,6 +92,8 @@ type position struct {
 type stepReport struct {
 	// waiting is the sentence of Call.Waiting. It may have a secret until the engine has redacted it.
 	waiting string
+	// failing is set by Call.Failing.
+	failing bool
 	// leaves is the text of Call.Spreading.
 	leaves string
 	// facetSent is true if the step has called Call.Sent, and prolonged if it has called Call.Prolong.

@@ -28,6 +28,7 @@ var apigatewayTypes = []Facts{
 			recorded("4df2823b", "apigateway/concurrent_deployment_creation_conflict").about("the error for concurrent deployments"),
 		},
 		HashedLogicalID: true,
+		FreeToKeep:      true,
 	},
 	{Type: "AWS::ApiGateway::GatewayResponse", PublishedBy: "AWS::ApiGateway::Deployment"},
 	{
@@ -124,7 +125,7 @@ var apigatewayTypes = []Facts{
 	},
 	{Type: "AWS::ApiGatewayV2::ApiGatewayManagedOverrides", Slots: []Slot{{On: "ApiId"}}},
 	{Type: "AWS::ApiGatewayV2::Authorizer", IDAttributes: []string{"AuthorizerId"}},
-	{Type: "AWS::ApiGatewayV2::Deployment", HashedLogicalID: true},
+	{Type: "AWS::ApiGatewayV2::Deployment", HashedLogicalID: true, FreeToKeep: true},
 	{
 		Type: "AWS::ApiGatewayV2::Integration",
 		Removals: []Removal{

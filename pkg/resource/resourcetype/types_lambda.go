@@ -71,6 +71,7 @@ var lambdaTypes = []Facts{
 		Name:         NameRule{Property: "LayerName", MaxLen: 140},
 		IDAttributes: []string{"LayerVersionArn"},
 		ARNIsOfPart:  true,
+		FreeToKeep:   true,
 	},
 	{Type: "AWS::Lambda::LayerVersionPermission", Access: Access{Grants: "use of a layer", Grantee: "Principal"}},
 	{Type: "AWS::Lambda::Permission", Access: Access{Form: FunctionPermission}},
@@ -81,7 +82,7 @@ var lambdaTypes = []Facts{
 		Slots:    []Slot{{On: "TargetFunctionArn Qualifier?"}},
 		Network:  Network{CreatedWithoutRoutes: true},
 	},
-	{Type: "AWS::Lambda::Version", Contested: "FunctionName", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true},
+	{Type: "AWS::Lambda::Version", Contested: "FunctionName", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true, FreeToKeep: true},
 }
 
 // functionFailsLate reports whether a new function can end up in the Failed state. A function is Pending while Lambda creates its network

@@ -54,8 +54,9 @@ var otherTypesAToC = []Facts{
 	{Type: "AWS::Backup::BackupSelection", RefIsAttribute: true},
 	{Type: "AWS::Backup::BackupVault", ARN: ARN{"BackupVaultArn", "backup", "backup-vault:{id}"}},
 	{
-		Type:     "AWS::Batch::JobDefinition",
-		Identity: Identity{ARNHasRevision: true},
+		Type:       "AWS::Batch::JobDefinition",
+		Identity:   Identity{ARNHasRevision: true},
+		FreeToKeep: true,
 		Access: Access{Revisions: &Revisions{Name: "JobDefinitionName", ARN: "JobDefinitionArn", Roles: []string{
 			"ContainerProperties.JobRoleArn", "ContainerProperties.ExecutionRoleArn",
 			"EcsProperties.TaskProperties.*.TaskRoleArn", "EcsProperties.TaskProperties.*.ExecutionRoleArn",

@@ -205,6 +205,8 @@ type Header struct {
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	Counts     Counts    `json:"counts"`
+	// DeletedData is true if the cleanup of the stack or of a nested stack has deleted a stateful resource. No rollback follows that.
+	DeletedData bool `json:"deletedData,omitempty"`
 	// Unstable lists the resources of the stack and its nested stacks that the run has not waited for.
 	Unstable []Unstable `json:"unstable,omitempty"`
 	// Unfinished lists the resources of the stack and its nested stacks that the run has left unfinished.

@@ -42,6 +42,8 @@ type Forecast struct {
 	Approved bool `json:"approved,omitempty"`
 	// Awaited are the sorted paths of the resources that have to be stable before the deployment goes on.
 	Awaited []string `json:"awaited,omitempty"`
+	// Unstable has the resources of other stacks for which the family postpones what it would give up, by path.
+	Unstable map[string]Unstable `json:"unstable,omitempty"`
 	// Live has what the live values have shown, by the ID of the stack or nested stack. It lacks the stacks without such an update.
 	Live map[string]Live `json:"live,omitempty"`
 	// Revisions maps the ARN of a task definition or a job definition to that of a revision with the same name and roles that takes its place.
@@ -53,6 +55,16 @@ type Forecast struct {
 	APIs map[string][]APIChange `json:"apis,omitempty"`
 	// NoRollback is true if a nested stack changes an unfinished resource, so that the family runs as with --no-rollback.
 	NoRollback bool `json:"noRollback,omitempty"`
+}
+
+// Unstable is a resource that may still serve an old configuration when the cleanup of another stack begins.
+type Unstable struct {
+	Stack     string `json:"stack"`
+	LogicalID string `json:"logicalId"`
+	// Earlier is true if it has not been seen stable since an earlier run, so that what was postponed then is not due either.
+	Earlier bool `json:"earlier,omitempty"`
+	// Why is a clause for the warning about the postponed deletes.
+	Why string `json:"why,omitempty"`
 }
 
 // Live is what the plan of a deployment has found in the live resources of one stack. It has no live value.
@@ -117,7 +129,13 @@ func (f Forecast) ForCleanup() Forecast {
 	for i := range exports {
 		exports[i].Changing = false
 	}
-	return Forecast{Exports: exports, Readers: f.Readers, Written: f.Written, Approved: f.Approved}
+
+	unstable := map[string]Unstable{}
+	for path, u := range f.Unstable {
+		u.Earlier = true // The first run has postponed the deletes, and that must not make them due.
+		unstable[path] = u
+	}
+	return Forecast{Exports: exports, Unstable: unstable, Readers: f.Readers, Written: f.Written, Approved: f.Approved}
 }
 
 // Stored is what the sidecar keeps about a stack's exports and imports.

@@ -392,6 +392,9 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 		req.PhysicalID = before.PhysicalID
 		req.Unfinished = unfinished.Of(before)
 	}
+	if in.TakesOver && req.Unfinished == nil {
+		req.Unfinished = &provider.Unfinished{}
+	}
 	if req.Undoing && in.Operation.Action == plan.ActionUpdate && customresource.HandlerChanges(before, op.Type, in.Recordable()) {
 		req.PhysicalID = cmp.Or(in.Operation.PhysicalID, req.PhysicalID) // the earlier handler gets the ID that it has returned
 	}

@@ -129,7 +129,7 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 	done := provider.Progress{Done: true, PhysicalID: PhysicalID(acting.Of(ctx).Stack, req.LogicalID), Writes: h.Writes}
 	if in.Operation.Action == plan.ActionDelete && h.Result == runlog.ResultFailed {
 		// The run may have been interrupted after it had deleted the state. The nested stack is gone then.
-		left, err := p.unfinished(ctx, in, h.State())
+		left, err := p.unfinished(ctx, in, h)
 		if err != nil {
 			return provider.Progress{}, asProviderError(err)
 		}
@@ -186,7 +186,7 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 	if in.Creates() && h.StateETag == "" {
 		return failed // the run has left no state, so any state of the nested stack is another run's
 	}
-	left, err := p.unfinished(ctx, in, h.State())
+	left, err := p.unfinished(ctx, in, h)
 	if err != nil {
 		return asProviderError(err)
 	}
@@ -199,7 +199,8 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 // unfinished reports whether a failed operation has left changes in a nested stack. That is so if its rollback journal has changes that
 // were not reverted. After a create or its rollback, it is also so if the state has more than orphans. After any other delete, it is so if
 // the stack still has state.
-func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, ref addrs.StateAddress) (bool, error) {
+func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, h runlog.Header) (bool, error) {
+	ref := h.State()
 	if in.Creates() || in.Operation.Action == plan.ActionDelete {
 		ws, err := workingstate.Load(ctx, p.States.Of(ref))
 		if err != nil || ws.Persisted == nil {
@@ -214,7 +215,15 @@ func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, re
 	if state.IsNotFound(err) {
 		return false, nil
 	}
-	return err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return seg.Reason != state.ReasonRollbackClean }), err
+	if err != nil {
+		return false, err
+	}
+
+	// What an earlier run has left is not a change of this update, and the parent's journal leads to it already.
+	updates := h.Command == runlog.CommandDeploy && in.Operation.Action == plan.ActionUpdate
+	return slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool {
+		return seg.Reason != state.ReasonRollbackClean && (!updates || seg.RunID == h.RunID)
+	}), nil
 }
 
 // Read implements provider.Provider. A nested stack exists as long as it has state.

@@ -36,7 +36,8 @@ func TestANestedStackExistsAsLongAsItsState(t *testing.T) {
 		t.Errorf("Read returned %+v, %v, want the output O with the value v", found, err)
 	}
 	for action, want := range map[plan.Action]bool{plan.ActionCreate: true, plan.ActionDelete: true, plan.ActionUpdate: false} {
-		if left, err := p.unfinished(t.Context(), runstore.OperationInput{Operation: plan.Operation{Action: action}}, ref); err != nil || left != want {
+		run := runlog.Header{Stack: ref.StackRef, AccountPrefix: ref.AccountPrefix}
+		if left, err := p.unfinished(t.Context(), runstore.OperationInput{Operation: plan.Operation{Action: action}}, run); err != nil || left != want {
 			t.Errorf("a %s that has failed leaves it unfinished: %v, %v", action, left, err)
 		}
 	}

@@ -1,89 +1,52 @@
 package planner
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Package stability decides which operations a run awaits. This file describes the plans to it, and applies its verdicts.
 
-// awaitInStack marks the operations that need a full wait, and removes the resources that the run awaits from earlier. It returns the
-// deletes that the other operations block, by the logical ID of the user.
-func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[string][]plan.Operation {
+// awaitInStack judges the stack alone, and marks the operations that need a full wait. postponed is stability.Stack.Postponed.
+func (c *comparison) awaitInStack(postponed map[string]bool) stability.Decision {
 	ops := c.plan.file.Plan.Operations
 	mode := c.req.Options.Wait
+
 	// Record is what is deployed. The state that was compared differs from it: there, reused resources have replaced the current ones.
-	c.plan.stability = stability.Stack{Desired: c.result.Desired, Deployed: c.working.Record, Earlier: collections.Merge(earlier), DropsImports: c.plan.dropsImports}
-	c.plan.stability.Watch = c.req.Watch
+	c.plan.stability = stability.Stack{
+		Desired: c.result.Desired, Deployed: c.working.Record, Unseen: slices.Sorted(maps.Keys(c.plan.unseen)), Postponed: postponed,
+		HandlerWaits: map[string]bool{}, DropsImports: c.plan.dropsImports, Watch: c.req.Watch,
+	}
 	s := c.plan.stability
 	s.Operations = ops
+	if !s.NeedsDecision() {
+		return stability.Decision{}
+	}
+
 	takenOver := map[string]bool{}
 	for _, change := range c.result.Changes {
 		takenOver[change.LogicalID] = change.Unfinished && stability.UnfinishedMode(mode, c.req.Watch) != provider.WaitNone
 	}
 	s.Awaited = func(id string) bool { return takenOver[id] || c.req.Forecast.Awaits(crossstack.Path(c.stack.Name, id)) }
-
-	var verdicts map[stability.Node]stability.Verdict
-	if s.HasLate() {
-		verdicts = stability.Alone(mode, &s, c.result.Dependencies).Decide()
+	for _, op := range ops {
+		s.HandlerWaits[op.ID] = s.Late(op) && c.handlerWaits(op)
 	}
 
-	held := map[string][]plan.Operation{}
+	decision := stability.Alone(mode, &s, c.result.Dependencies).Decide()
 	for i, op := range ops {
-		v := verdicts[stability.Node{Name: op.ID}]
-		ops[i].Await = v.Await
-		waits := !s.Late(op) || v.Await || mode == provider.WaitFull || c.handlerWaits(op)
-		switch {
-		case waits && c.finishesCutOff(op):
-			delete(earlier, op.LogicalID)
-		case !s.Late(op) || !s.ServesOldConfiguration(op):
-		case waits:
-			if !op.Speculative {
-				delete(earlier, op.LogicalID)
-			}
-		case len(v.Postponed) > 0:
-			held[op.LogicalID] = v.Postponed
-			if stability.WorthWaiting(v.Postponed) {
-				c.warnPostponed(op.LogicalID, v.Postponed, whyNotAwaited(mode, op.LogicalID))
-			}
-		}
+		ops[i].Await = decision.Await[stability.Node{Name: op.ID}]
 	}
-	return held
-}
-
-// finishesCutOff reports whether an operation sends an update again that was cut off, in a run that waits for unfinished resources.
-func (c *comparison) finishesCutOff(op plan.Operation) bool {
-	entry := workingstate.Entry(c.working.Record, op.LogicalID)
-	cutOff := unfinished.Of(entry) != nil && !unfinished.Awaits(entry)
-	waits := stability.UnfinishedMode(c.req.Options.Wait, c.req.Watch) != provider.WaitNone
-	return op.Action == plan.ActionUpdate && cutOff && waits
-}
-
-func whyNotAwaited(mode provider.WaitMode, logicalID string) string {
-	if mode == provider.WaitNone {
-		return "--no-wait does not wait for the update of " + logicalID
-	}
-	return "watch does not wait for " + logicalID + ", which is unfinished"
-}
-
-// skipsUnfinished reports whether --no-wait or watch may leave a resource unfinished, which may then still use the values that it has imported.
-func (c *comparison) skipsUnfinished() bool {
-	mode := stability.UnfinishedMode(c.req.Options.Wait, c.req.Watch)
-	return mode == provider.WaitNone && slices.ContainsFunc(c.plan.file.Plan.Operations, func(op plan.Operation) bool {
-		return op.Action == plan.ActionUpdate && !op.Await && unfinished.Awaits(workingstate.Entry(c.working.Record, op.LogicalID))
-	})
+	return decision
 }
 
 // handlerWaits reports whether an operation goes through CloudFormation, or through Cloud Control, whose handlers wait as long.
@@ -95,27 +58,30 @@ func (c *comparison) handlerWaits(op plan.Operation) bool {
 // wholeStack is the logical ID of the operation that stands for an outermost stack whose changes are unknown.
 const wholeStack = ""
 
-// awaitAcrossStacks judges all stacks of a deploy together. It tells their runs in the forecast what they have to await.
+// awaitAcrossStacks judges all stacks of a deploy together. It tells their runs in the forecast what they have to await and to postpone.
 func (d *deployment) awaitAcrossStacks() {
 	all := withNested(d.plans)
-	if len(all) < 2 || d.at.command != runlog.CommandDeploy || d.req.Options.Wait == provider.WaitFull {
+	if len(all) < 2 || d.at.command != runlog.CommandDeploy {
 		return
 	}
 	stacks := describeStacks(all)
-	if !slices.ContainsFunc(stacks, (*stability.Stack).HasLate) {
+	if !slices.ContainsFunc(stacks, (*stability.Stack).NeedsDecision) {
 		return
 	}
-	users := d.usersOfDeleted()
-	for i, p := range all {
-		stacks[i].UsesDeleted = users[p.outermost()]
+
+	prunes := deployedCount(d.req.Stacks) < len(d.req.Stacks)
+	whole := stability.Deployment{
+		Mode: d.req.Options.Wait, Stacks: stacks, Needs: d.references().needs(), Follows: d.cleanupOrder(all), CannotPostpone: prunes,
 	}
-	verdicts := stability.Deployment{Mode: d.req.Options.Wait, Stacks: stacks, Needs: d.references().needs()}.Decide()
+	decision := whole.Decide()
+	d.postponeAcrossStacks(all, decision, whole.Follows)
+
 	for i, p := range all {
 		s := stacks[i]
 		root := p.outermost()
 		for _, op := range s.Operations {
 			switch {
-			case !verdicts[stability.Node{Stack: s.ID, Name: op.ID}].Await:
+			case !decision.Await[stability.Node{Stack: s.ID, Name: op.ID}]:
 			case op.LogicalID == wholeStack:
 				root.Forecast.Awaited = append(root.Forecast.Awaited, p.View.Stack)
 			default:
@@ -123,11 +89,30 @@ func (d *deployment) awaitAcrossStacks() {
 			}
 		}
 		for k, op := range p.file.Plan.Operations { // A rehearsal plays these operations.
-			p.file.Plan.Operations[k].Await = op.Await || verdicts[stability.Node{Stack: s.ID, Name: op.ID}].Await
+			p.file.Plan.Operations[k].Await = op.Await || decision.Await[stability.Node{Stack: s.ID, Name: op.ID}]
 		}
 	}
 	for _, root := range d.plans {
 		slices.Sort(root.Forecast.Awaited)
+	}
+}
+
+// cleanupOrder returns stability.Deployment.Follows. A cleanup follows its own outermost stack, the stacks that are deployed before that,
+// and the readers for which it is deferred. No other stack is ordered, so no wait could protect it.
+func (d *deployment) cleanupOrder(all []*Stack) func(stack, other string) bool {
+	order, cleanups := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
+	outermost := map[string]string{}
+	for _, p := range all {
+		outermost[runstore.StackID(p.ref())] = d.req.Stacks[slices.Index(d.plans, p.outermost())].ID()
+	}
+
+	before := map[string]map[string]bool{}
+	return func(stack, other string) bool {
+		id := outermost[stack]
+		if before[id] == nil {
+			before[id] = resolver.DependenciesOf(order, append([]string{id}, cleanups[id]...)...)
+		}
+		return before[id][outermost[other]]
 	}
 }
 
@@ -193,9 +178,7 @@ func describeStacks(all []*Stack) (stacks []*stability.Stack) {
 			s.Deployed = p.current
 		}
 		if p.parent != nil {
-			s.Parent = described[p.parent]
-			s.LogicalID = p.View.Nested.LogicalID
-			s.Parent.Opaque[s.LogicalID] = p.isUndecided()
+			described[p.parent].Opaque[p.View.Nested.LogicalID] = p.isUndecided()
 		}
 		described[p] = s
 		stacks = append(stacks, s)
@@ -214,22 +197,4 @@ func (p *Stack) expectedOperations() []plan.Operation {
 		nestedCleanup := isCleanup(op) && resourcetype.IsStack(op.Type)
 		return op.Speculative && (nestedCleanup || !changes[op.LogicalID])
 	})
-}
-
-// usersOfDeleted returns the outermost stacks that a deferred cleanup or a prune waits for. The state does not say which of their resources
-// have used the other stack.
-func (d *deployment) usersOfDeleted() map[*Stack]bool {
-	prunes := deployedCount(d.req.Stacks) < len(d.req.Stacks)
-	_, cleanups := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
-	readers := map[string]bool{}
-	for _, ids := range cleanups {
-		for _, id := range ids {
-			readers[id] = true
-		}
-	}
-	users := map[*Stack]bool{}
-	for i, p := range d.plans {
-		users[p] = prunes || readers[d.req.Stacks[i].ID()]
-	}
-	return users
 }

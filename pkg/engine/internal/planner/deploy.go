@@ -45,6 +45,8 @@ type comparison struct {
 	reusable    workingstate.Reusable
 	rewrites    []SlotEdit
 	differences diag.Diagnostics
+	// stableValues has the live values of the resources that readUnseen has found stable, by logical ID.
+	stableValues map[string]map[string]any
 }
 
 // step builds a part of the plan, or judges a phase. Its error is the failure of a store.
@@ -59,7 +61,7 @@ func (c *comparison) run(ctx context.Context) error {
 	for _, stage := range [][]step{
 		{c.gather},
 		{judge(ofTemplate), c.planIgnoredTags},
-		{c.repairRedacted, c.concealPlaintext, c.prepareRestore},
+		{c.repairRedacted, c.concealPlaintext, c.prepareRestore, c.readUnseen},
 		{c.compareWithSlots},
 		{c.keepRewrites, c.markCustomUpdates, judge(ofComparison)},
 		{c.orderRecreations, judge(ofRecreations)},
@@ -198,6 +200,7 @@ func (c *comparison) compare(ctx context.Context) error {
 			return nil
 		}
 		found = c.schemas.Check(ctx, c.in)
+		c.in.Awaited = c.takenOver()
 		c.in.Again = c.withNewAttributes(c.withMissingOutputs(c.mustRun()))
 		showsChangesAnyway := c.at.displayed && budget.Exceeded(found) == nil
 		if found.HasErrors() && !showsChangesAnyway {
@@ -306,7 +309,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	}
 	c.add(early)
 	c.add(c.plan.leaveToReaders(importers))
-	c.postponeDeletions(ctx, importers)
+	c.postponeDeletions(importers)
 	if err := c.planNoRollback(ctx); err != nil {
 		return err
 	}

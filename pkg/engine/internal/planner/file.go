@@ -104,6 +104,8 @@ type File struct {
 	Yielding map[string][]string `json:"yielding,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.
 	InUse map[string][]string `json:"inUse,omitempty"`
+	// Stable are the logical IDs of the resources that an earlier run has left unstable, and that the plan has read as stable.
+	Stable []string `json:"stable,omitempty"`
 	// ConsentedDeletes are the deletes that lose data, and that the run has consent for. The sidecar keeps those that the run leaves undone.
 	ConsentedDeletes []state.ConsentedDelete `json:"consentedDeletes,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and

@@ -109,6 +109,7 @@ func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, er
 	file.FinishesCleanup = true
 	file.Plan = plan.Plan{Version: plan.Version, Operations: held}
 	file.Held = nil
+	file.Stable = nil
 	file.Initial = false
 	file.Orphans = nil
 	file.Slots = nil

@@ -56,11 +56,14 @@ func (planner Planner) journalReverted(ctx context.Context, runID, reverted stri
 	return NestedJournals{Objects: planner.Objects, Runs: planner.Runs, Journal: planner.Journal, Parent: files}.writeRun(ctx, reverted, false)
 }
 
-// Write writes the rollback journals of all nested stacks that the given operations have created or updated, recursively.
+// Write writes the rollback journals of all nested stacks that the given operations have created, updated or cleaned up, recursively.
 func (p NestedJournals) Write(ctx context.Context, ops map[string]runlog.Op) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if !resourcetype.IsStack(op.Type) || op.ChildRun == "" || op.Status != runlog.OpSucceeded || plan.RoleOf(id) != (plan.Role{}) || op.Action == string(plan.ActionDelete) {
+		deploys := plan.RoleOf(id) == (plan.Role{}) && op.Action != string(plan.ActionDelete)
+		cleansUp := id == op.LogicalID+plan.OldSuffix && ops[op.LogicalID].Action == string(plan.ActionUpdate)
+		hasRun := resourcetype.IsStack(op.Type) && op.ChildRun != "" && op.Status == runlog.OpSucceeded
+		if !hasRun || (!deploys && !cleansUp) {
 			continue
 		}
 		if undo := ops[id+plan.UndoSuffix]; undo.Status == runlog.OpSucceeded && undo.ChildRun != "" {

@@ -79,7 +79,7 @@ func (p *Stack) hasWork() bool {
 		return false
 	}
 	foreign := func(pc diff.PropertyChange) bool { return slices.ContainsFunc(pc.NewRefs, intrinsic.Foreign) }
-	return p.leftovers || p.dropsImports || len(p.file.Repairs) > 0 || p.file.Concealment != nil || p.file.IgnoredTags != nil ||
+	return p.leftovers || p.dropsImports || p.hasFailing() || len(p.file.Repairs) > 0 || p.file.Concealment != nil || p.file.IgnoredTags != nil ||
 		slices.ContainsFunc(p.Outputs.Changes, func(c diff.OutputChange) bool { return !c.Unknown }) ||
 		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
 			return !c.Speculative || c.Resend != nil || slices.ContainsFunc(c.Changes, foreign)

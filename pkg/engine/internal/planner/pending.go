@@ -24,7 +24,7 @@ type PendingDeletion struct {
 // User is something that a deletion waits for.
 type User struct {
 	Reason Reason `json:"reason"`
-	// Name is the logical ID of a service, or the name of a stack.
+	// Name is the logical ID of a service, its path if it is in another stack, or the name of a stack.
 	Name string `json:"name,omitempty"`
 }
 
@@ -32,7 +32,7 @@ type User struct {
 type Reason string
 
 const (
-	// stillServes is an ECS service or a distribution that may serve its old configuration. A later deploy reads it.
+	// stillServes is a resource, such as an ECS service, that may serve its old configuration. A later deploy reads it.
 	stillServes Reason = "service"
 	// stillImports is a stack that may have a value from the resource. A later deploy reads its state.
 	stillImports Reason = "importer"
@@ -43,10 +43,10 @@ const (
 )
 
 // postponeDeletions decides which deletions are due, and takes the others out of the plan.
-func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver.ExportUser) {
+func (c *comparison) postponeDeletions(importers []resolver.ExportUser) {
 	file := &c.plan.file
 	c.planReleases(importers)
-	services := c.servicesInUse(ctx)
+	services := c.postponeForUnstable()
 	users := map[string][]User{}
 	add := func(user User, deletes []plan.Operation) {
 		for id := range c.waitingWith(deletes) {
@@ -69,7 +69,7 @@ func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver
 	if c.req.DeferCleanup {
 		file.postpone(func(plan.Operation) []User { return []User{{Reason: deployedLater}} })
 	}
-	file.KeepsImports = c.req.DeferCleanup || len(file.Pending) > 0 || len(importers) > 0 || c.skipsUnfinished()
+	file.KeepsImports = c.req.DeferCleanup || len(file.Pending) > 0 || len(importers) > 0 || len(services) > 0
 	if passed := c.stack.Passed; passed != nil && passed.Hold {
 		file.Held = file.postpone(func(plan.Operation) []User { return []User{{mayRollBack, passed.Parent}} })
 	}

@@ -1,45 +1,125 @@
 package planner
 
 import (
-	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
-	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
-// ECS services and CloudFront distributions keep serving their old configuration after AWS has accepted an update. A deploy normally does
-// not wait for them, but it must not delete a resource that such a "user" may still need. Either the deploy waits for the user's update, or
-// it postpones the delete and records the user in the sidecar. A later deploy then reads the user, and deletes once it is stable.
+// No deployment gives up anything while one of its resources may serve an old configuration. It waits for those that it changes, or else it
+// postpones. This file finds what a plan postpones for that reason. The sidecar lists it, and a later deploy performs it.
 
-// servicesInUse marks the operations that need a full wait. It returns the deletes that have to wait for a later deploy, by user.
-func (c *comparison) servicesInUse(ctx context.Context) map[string][]plan.Operation {
+// postponeForUnstable marks the operations that need a full wait. It returns the deletes and releases that have to wait for a later deploy,
+// by the name of the resource that has not been seen stable.
+func (c *comparison) postponeForUnstable() map[string][]plan.Operation {
 	if c.Providers == nil {
 		return nil
 	}
-	file := &c.plan.file
-	grantFirst(&file.Plan)
-	cleanup := slices.DeleteFunc(slices.Clone(file.Plan.Operations), func(op plan.Operation) bool { return !isCleanup(op) || !stability.GivesUp(op) })
-	earlier := c.postponedEarlier(cleanup)
+
+	p := c.plan
+	grantFirst(&p.file.Plan)
+	p.givesUp = slices.DeleteFunc(slices.Clone(p.file.Plan.Operations), func(op plan.Operation) bool { return !isCleanup(op) || !stability.GivesUp(op) })
+
 	c.markPostponed()
-	held := collections.Merge(c.awaitInStack(earlier))
-	for _, user := range slices.Sorted(maps.Keys(earlier)) {
-		if why := c.stillUses(ctx, user, earlier[user]); why != "" {
-			held[user] = append(held[user], earlier[user]...)
-			c.warnPostponed(user, earlier[user], why)
+	postponed := c.postponedEarlier()
+	c.acceptStable(postponed)
+	if !c.lacksJournal {
+		postponed = nil // A deploy that has failed since may have used them again.
+	}
+
+	decision := c.awaitInStack(postponed)
+	own := unstableIn(decision, c.req.Options.Wait, func(stability.Node) *Stack { return p })
+	held, warnings := p.heldBy(collections.Merge(c.req.Forecast.Unstable, own))
+	c.add(warnings)
+	c.add(c.warnOfUnseen(decision, held))
+	return held
+}
+
+// postponeAcrossStacks tells each stack that gives something up which resources of the other stacks make it postpone that. follows is
+// stability.Deployment.Follows.
+func (d *deployment) postponeAcrossStacks(all []*Stack, decision stability.Decision, follows func(stack, other string) bool) {
+	byID := map[string]*Stack{}
+	for _, p := range all {
+		byID[runstore.StackID(p.ref())] = p
+	}
+
+	for _, p := range all {
+		if len(p.givesUp) == 0 && !p.dropsImports && !p.isUndecided() {
+			continue
+		}
+
+		id := runstore.StackID(p.ref())
+		precedes := func(other string) bool { return other != id && follows(id, other) }
+		others := unstableIn(decision.In(precedes), d.req.Options.Wait, func(n stability.Node) *Stack { return byID[n.Stack] })
+		if len(others) == 0 {
+			continue
+		}
+
+		root := p.outermost()
+		root.Forecast.Unstable = collections.Merge(root.Forecast.Unstable, others)
+		_, warnings := p.heldBy(others)
+		d.diags = append(d.diags, warnings.InStack(p.View.Stack)...)
+	}
+}
+
+// unstableIn describes the resources that a decision leaves unstable, by path.
+func unstableIn(decision stability.Decision, mode provider.WaitMode, planOf func(stability.Node) *Stack) map[string]crossstack.Unstable {
+	all := map[string]crossstack.Unstable{}
+	add := func(n stability.Node, why string) {
+		stack := planOf(n).View.Stack
+		earlier := slices.Contains(decision.Unseen, n)
+		all[crossstack.Path(stack, n.Name)] = crossstack.Unstable{Stack: stack, LogicalID: n.Name, Earlier: earlier, Why: why}
+	}
+
+	for _, n := range decision.Unseen {
+		add(n, planOf(n).unseen[n.Name].why)
+	}
+	for _, n := range decision.Changing {
+		add(n, whyNotAwaited(mode, planOf(n), n.Name))
+	}
+	return all
+}
+
+func whyNotAwaited(mode provider.WaitMode, p *Stack, logicalID string) string {
+	_, isUnseen := p.unseen[logicalID]
+	switch {
+	case mode == provider.WaitNone:
+		return "--no-wait does not wait for the update of " + logicalID
+	case p.stability.Watch && isUnseen:
+		return "watch does not wait for " + logicalID + ", which is unfinished"
+	}
+	return "this deploy does not wait for the update of " + logicalID
+}
+
+// heldBy returns what a plan postpones because of each unstable resource, and the warnings about that. It names a resource of its own stack
+// by its logical ID, and any other by its path.
+func (p *Stack) heldBy(unstable map[string]crossstack.Unstable) (held map[string][]plan.Operation, warnings diag.Diagnostics) {
+	held = map[string][]plan.Operation{}
+	for _, path := range slices.Sorted(maps.Keys(unstable)) {
+		u := unstable[path]
+		name := path
+		if u.Stack == p.View.Stack {
+			name = u.LogicalID
+		}
+
+		// A new change does not postpone again what an earlier deploy has postponed.
+		isDue := func(op plan.Operation) bool { return !u.Earlier && p.stability.Postponed[op.ID] }
+		held[name] = slices.DeleteFunc(slices.Clone(p.givesUp), isDue)
+		if slices.ContainsFunc(held[name], stability.WorthWaiting) {
+			warnings = append(warnings, postponedWarning(name, held[name], u.Why))
 		}
 	}
-	return held
+	return held, warnings
 }
 
 // markPostponed marks the deletes in the view that an earlier deploy has postponed.
@@ -56,51 +136,29 @@ func (c *comparison) markPostponed() {
 	}
 }
 
-// postponedEarlier returns the deletes that an earlier deploy has postponed, by user. It omits users that leave the stack.
-func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]plan.Operation {
-	byUser := map[string][]plan.Operation{}
-	for _, op := range cleanup {
-		if current := workingstate.Entry(c.working.Record, op.LogicalID); plan.RoleOf(op.ID).Old && current != nil && current.PhysicalID == op.PhysicalID {
-			continue // this deploy replaces it
-		}
-		for _, user := range c.working.Sidecar.InUse[op.LogicalID] {
-			if _, stays := c.result.Desired[user]; stays && workingstate.Entry(c.working.Persisted, user) != nil {
-				byUser[user] = append(byUser[user], op)
+// postponedEarlier returns the IDs of the operations that an earlier deploy has postponed.
+func (c *comparison) postponedEarlier() map[string]bool {
+	ids := map[string]bool{}
+	for _, op := range c.plan.file.Plan.Operations {
+		// The sidecar names only the logical ID. If that has an old resource, the current one was not postponed.
+		isCurrent := !plan.RoleOf(op.ID).Old
+		meant := isCurrent
+		for _, old := range c.working.Cleanup {
+			if old.LogicalID == op.LogicalID {
+				meant = !isCurrent && (meant || old.Resource.PhysicalID == op.PhysicalID)
 			}
 		}
+		ids[op.ID] = isCleanup(op) && meant && c.working.Sidecar.InUse[op.LogicalID] != nil
 	}
-	return byUser
+	return ids
 }
 
-// stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.
-func (c *comparison) stillUses(ctx context.Context, user string, deletes []plan.Operation) string {
-	if unfinished.Of(c.working.Persisted.Resources[user]) != nil { // A read does not show that a rolling update was stopped.
-		return user + " is unfinished, and this deploy does not wait for it"
-	}
-
-	found, err := workingstate.LiveReader{Providers: c.Providers, Denied: c.Live.Denied}.Read(ctx, c.stack.StackRef, c.working.Persisted.Resources[user], provider.Request{Wait: provider.WaitFull})
-	switch {
-	case provider.IsNotFound(err):
-		return ""
-	case err != nil:
-		return fmt.Sprintf("%s could not be read (%s)", user, provider.KindOf(err))
-	case found.Unstable:
-		return "the last update of " + user + " is still in progress, or has failed"
-	}
-	why := ""
-	secret.Leaves(found.Properties, func(leaf any) any {
-		if slices.ContainsFunc(deletes, func(d plan.Operation) bool { return d.PhysicalID != "" && leaf == d.PhysicalID }) {
-			why = fmt.Sprintf("%s still uses %s", user, leaf)
-		}
-		return leaf
-	})
-	return why
-}
-
-func (c *comparison) warnPostponed(user string, deletes []plan.Operation, why string) {
+func postponedWarning(user string, deletes []plan.Operation, why string) diag.Diagnostic {
 	var ids []string
 	for _, op := range deletes {
-		ids = append(ids, op.LogicalID)
+		if !op.Speculative || stability.WorthWaiting(op) {
+			ids = append(ids, op.LogicalID)
+		}
 	}
 	verb := "delete"
 	later := "deletes them"
@@ -110,9 +168,9 @@ func (c *comparison) warnPostponed(user string, deletes []plan.Operation, why st
 	}
 
 	slices.Sort(ids)
-	c.add(diag.Diagnostics{{
-		Severity: diag.Warning, Code: "delete_postponed", LogicalID: user,
+	return diag.Diagnostic{
+		Severity: diag.Warning, Code: codes.DeletePostponed, LogicalID: user,
 		Summary: "this deploy does not " + verb + " " + strings.Join(slices.Compact(ids), ", ") + " yet", Detail: why,
 		Next: "Deploy again when " + user + " is stable. That deploy " + later + ".",
-	}})
+	}
 }

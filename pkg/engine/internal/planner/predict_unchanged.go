@@ -69,7 +69,8 @@ func (p *Stack) hideUnchanged(expected predictedChanges) {
 // followsOthers reports whether a change is an update that a changed reference causes, at least in part. It is false if the planner has
 // decided more about the resource than the comparison has.
 func (p *Stack) followsOthers(c diff.Change) bool {
-	if c.Action != diff.ActionUpdate || unfinished.Of(workingstate.Entry(p.current, c.LogicalID)) != nil || c.Adopted || c.Imported != "" || c.TakesOver != "" || c.SharedWith != "" {
+	awaited := c.Unfinished || unfinished.Of(workingstate.Entry(p.current, c.LogicalID)) != nil
+	if c.Action != diff.ActionUpdate || awaited || c.Adopted || c.Imported != "" || c.TakesOver != "" || c.SharedWith != "" {
 		return false
 	}
 	if !slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool { return pc.Cause != "" }) {

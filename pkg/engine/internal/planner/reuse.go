@@ -12,6 +12,9 @@ func (planner Planner) Reusing(p *Stack) Planner {
 	if p == nil || !p.compared || len(p.nested) > 0 || p.Occupant != "" || p.undecided != "" || len(p.slots.between) > 0 || p.hasReaders {
 		return planner
 	}
+	if len(p.Forecast.Unstable) > 0 { // The plan has not postponed anything for the resources of other stacks.
+		return planner
+	}
 	planner.known = p
 	if p.file.Initial {
 		planner.Identities.NewInstance = func() string { return p.file.Identity.Instance }

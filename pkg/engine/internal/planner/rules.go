@@ -113,6 +113,7 @@ var (
 // The run of a nested stack is part of an automatic rollback, or reverts a part of what its deployment has judged.
 var ofReplay = phase[*planning]{
 	{code: codes.Unfinished, in: rollback, except: []situations{ownRun | inNested}, judge: pure((*planning).checkRollbackTarget)},
+	{code: codes.DataDeleted, in: rollback, except: []situations{ownRun | inNested}, judge: pure((*planning).checkDeletedData)},
 }
 
 // This rule comes after all reads of a stack's plan.

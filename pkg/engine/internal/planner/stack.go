@@ -157,6 +157,10 @@ type Stack struct {
 	desired  map[string]map[string]any
 	// stability describes a compared stack for the decision about the waits of the whole deployment. It lacks the operations.
 	stability stability.Stack
+	// unseen has the resources that have not been seen stable since an earlier run has changed them, by logical ID.
+	unseen map[string]unseenResource
+	// givesUp has the deletes and releases of a deploy's cleanup, including those that it postpones.
+	givesUp []plan.Operation
 	// parent is the plan of a nested stack's parent. mustRun is true if the nested stack has to run even if its resource is unchanged.
 	parent  *Stack
 	mustRun bool

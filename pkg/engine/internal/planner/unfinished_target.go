@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
@@ -140,6 +141,23 @@ func (c *planning) checkRollbackTarget() (diags diag.Diagnostics) {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Summary: "the rollback would return to a version that has never been stable",
 			Detail: "the resource was unfinished before the oldest deploy that can be rolled back",
+			Next:   "Run `slipway deploy " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + "` with the version of the app that you want.",
+		})
+	}
+	return diags
+}
+
+// checkDeletedData refuses a rollback after the cleanup of a reverted deploy has deleted a stateful resource. The rollback would point the
+// app at that resource, and delete the one that it uses now.
+func (c *planning) checkDeletedData() (diags diag.Diagnostics) {
+	for _, gone := range c.plan.file.Replay.CleanedUp {
+		if !planrisk.IsStore(gone.Type) {
+			continue
+		}
+
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Error, LogicalID: gone.LogicalID, Summary: "the rollback would return to a version whose data has been deleted",
+			Detail: "the deploy had made all its changes, and its cleanup has deleted " + gone.LogicalID,
 			Next:   "Run `slipway deploy " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + "` with the version of the app that you want.",
 		})
 	}

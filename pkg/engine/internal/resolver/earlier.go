@@ -113,7 +113,7 @@ func (e *EarlierStacks) MayWrite(req request.Request, s request.Stack) string {
 	if e == nil {
 		return ""
 	}
-	dependencies := dependenciesOf(req.Stacks, s.ID())
+	dependencies := DependenciesOf(req.Stacks, s.ID())
 	for _, other := range req.Stacks {
 		if !dependencies[other.ID()] || other.ID() == s.ID() {
 			continue
@@ -270,17 +270,17 @@ func callsCustom(changes []diff.Change) bool {
 
 // DependsOn reports whether a stack depends on another one, directly or not. Both are given by their IDs.
 func DependsOn(stacks []request.Stack, name, on string) bool {
-	return dependenciesOf(stacks, name)[on]
+	return DependenciesOf(stacks, name)[on]
 }
 
-// dependenciesOf returns the IDs of a stack and of all that it depends on.
-func dependenciesOf(stacks []request.Stack, id string) map[string]bool {
+// DependenciesOf returns the IDs of some stacks and of all that they depend on.
+func DependenciesOf(stacks []request.Stack, ids ...string) map[string]bool {
 	direct := map[string][]string{}
 	for _, s := range stacks {
 		direct[s.ID()] = append(direct[s.ID()], s.DependsOn...)
 	}
 	found := map[string]bool{}
-	for open := []string{id}; len(open) > 0; open = open[1:] {
+	for open := slices.Clone(ids); len(open) > 0; open = open[1:] {
 		if !found[open[0]] {
 			found[open[0]] = true
 			open = append(open, direct[open[0]]...)

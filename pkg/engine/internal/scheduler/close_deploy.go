@@ -14,7 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -170,11 +172,39 @@ func (d *finishedDeploy) recordUses() error {
 	} else if ws.JournalETag == "" && len(d.ops) > 0 {
 		ws.DropSecretsOfOtherRuns(d.header.RunID)
 	}
-	if !maps.EqualFunc(ws.Sidecar.InUse, d.file.InUse, slices.Equal) {
-		ws.Sidecar.InUse = d.file.InUse
+	ws.ForgetUnstable(d.hasSeenStable)
+	d.recordPostponed()
+	return nil
+}
+
+// recordPostponed records the deletes and releases that the deploy has postponed for unstable resources.
+func (d *finishedDeploy) recordPostponed() {
+	ws := d.ws
+
+	// The plan also postpones the old resource of a possible replacement, which may not have happened.
+	postponed := maps.Clone(d.file.InUse)
+	maps.DeleteFunc(postponed, func(id string, _ []string) bool {
+		stays := d.template.Resources[id] != nil && d.template.Live(id, d.file.Facts.Conditions)
+		return stays && !slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return old.LogicalID == id })
+	})
+
+	if !maps.EqualFunc(ws.Sidecar.InUse, postponed, slices.Equal) {
+		ws.Sidecar.InUse = postponed
 		ws.CleanupChanged = true
 	}
-	return nil
+}
+
+// hasSeenStable reports whether the deploy has waited for a resource, or has read it as stable and has not changed it since.
+func (d *finishedDeploy) hasSeenStable(logicalID string) bool {
+	op := d.ops[logicalID]
+	if op.Unstable {
+		return false
+	}
+
+	awaited := slices.ContainsFunc(d.file.Plan.Operations, func(planned plan.Operation) bool {
+		return planned.ID == logicalID && (planned.Await || d.req.Options.Wait == provider.WaitFull)
+	})
+	return slices.Contains(d.file.Stable, logicalID) || (awaited && op.Status == runlog.OpSucceeded)
 }
 
 // save stores the working state as the deploy's generation.

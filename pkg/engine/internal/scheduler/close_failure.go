@@ -24,8 +24,11 @@ func (c Closer) finishFailure(
 	reason := state.ReasonNoRollback
 	if rolledBack {
 		clean, err := c.rollbackComplete(ctx, h, ops)
-		if err != nil || !clean {
+		if err != nil {
 			return err
+		}
+		if !clean { // A nested stack whose revert has not begun has no journal yet.
+			return c.pending().Write(ctx, ops)
 		}
 		if len(unfinishedStacks(ops)) > 0 {
 			// A nested stack may still have an imported value, and only the run's segment leads a later rollback to that stack's journal.
@@ -121,10 +124,7 @@ func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[
 // can continue from them (docs/maintainers/state-format.md#rollback-journal). A deploy that was cancelled during its rollback keeps the journal that it
 // wrote when the rollback began.
 func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
-	if plan.Phase(h.Phase) == plan.PhaseRollback {
-		return nil
-	}
-	if err := c.pending().Write(ctx, ops); err != nil {
+	if err := c.pending().Write(ctx, ops); err != nil || plan.Phase(h.Phase) == plan.PhaseRollback {
 		return err
 	}
 	return c.Journal.AppendInterrupted(ctx, c.Files, ws, file.Plan, file.Initial, ops)

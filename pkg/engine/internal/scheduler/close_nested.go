@@ -40,6 +40,7 @@ func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]
 			return nil, err
 		}
 		unstable[child.RunID] = child.Unstable
+		h.DeletedData = h.DeletedData || child.DeletedData
 		h.Nested = add(add(h.Nested, child.Counts), child.Nested)
 		if child.Rollback == runlog.RollbackIncomplete && plan.Phase(h.Phase) == plan.PhaseRollback {
 			h.Rollback = runlog.RollbackIncomplete

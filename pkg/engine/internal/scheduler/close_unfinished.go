@@ -63,7 +63,7 @@ func (c Closer) ReportUnfinished(ctx context.Context, h *runlog.Header, file pla
 		return err
 	}
 	revertible := err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 && !ws.Obsolete(seg) })
-	next := waysOut(addrs.Outermost(h.Stack), failed, revertible)
+	next := waysOut(addrs.Outermost(h.Stack), failed, revertible && !h.DeletedData)
 
 	for _, op := range kept {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
@@ -121,7 +121,8 @@ func whatGoesOn(failed, spreading bool) string {
 	return "AWS goes on with the changes that it has accepted"
 }
 
-// waysOut returns the commands that go forward and back. revertible is true if the rollback journal has changes.
+// waysOut returns the commands that go forward and back. revertible is true if the rollback journal has changes that a rollback
+// can revert.
 func waysOut(stack addrs.StackRef, failed, revertible bool) string {
 	deploy := "`slipway deploy " + addrs.InCommand(stack) + "`"
 	forward := "To go forward, run " + deploy + ", with the same app or a corrected one."

@@ -45,8 +45,8 @@ type StackTurn struct {
 	foreign bool
 	// resolves is the resolver for the current state. It is created on first use, and reset when the state changes.
 	resolves *intrinsic.Resolver
-	// rollbackWaits has the verdicts on the operations of a rollback. It is computed on first use.
-	rollbackWaits map[stability.Node]stability.Verdict
+	// rollbackWaits has the operations of a rollback that need a full wait. It is computed on first use.
+	rollbackWaits map[stability.Node]bool
 	// unfinished has the result of unreverted during a rollback. It is computed on first use, in each round of advance.
 	unfinished []string
 	// related has the result of relatedOrphans. It is computed on first use.

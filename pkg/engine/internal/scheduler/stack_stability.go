@@ -34,16 +34,14 @@ func (s *StackTurn) waitInRollback(planned plan.Operation) provider.WaitMode {
 	if s.rollbackWaits == nil {
 		s.rollbackWaits = s.judgeRollback()
 	}
-	if s.Request.Options.Wait == provider.WaitFull || s.rollbackWaits[stability.Node{Name: planned.ID}].Await {
+	if s.Request.Options.Wait == provider.WaitFull || s.rollbackWaits[stability.Node{Name: planned.ID}] {
 		return provider.WaitFull
 	}
 	return provider.WaitDefault
 }
 
-func (s *StackTurn) judgeRollback() map[stability.Node]stability.Verdict {
+func (s *StackTurn) judgeRollback() map[stability.Node]bool {
 	stack := &stability.Stack{Operations: s.Current().Operations, Deployed: s.working.Record, Opaque: map[string]bool{}}
-	// A nested stack rolls itself back before its parent plans any delete. In the other rollbacks, the parent asks for the wait.
-	stack.UsesDeleted = s.Undo != nil && isNested(s.Header)
 	stack.DropsImports = s.working.HasImportsOf(s.File.RevertedRuns(s.Header.RunID)...)
 	for _, op := range stack.Operations {
 		stack.Opaque[op.LogicalID] = resourcetype.IsStack(op.Type) // A nested stack plans its own rollback when its turn has come.
@@ -52,13 +50,18 @@ func (s *StackTurn) judgeRollback() map[stability.Node]stability.Verdict {
 	for id, r := range s.working.Record.Resources {
 		recorded[id] = r.Dependencies
 	}
-	return stability.Alone(provider.WaitDefault, stack, recorded, s.File.Dependencies).Decide()
+	rollback := stability.Alone(provider.WaitDefault, stack, recorded, s.File.Dependencies)
+	// A nested stack rolls itself back before its parent plans any delete. In the other rollbacks, the parent asks for the wait.
+	rollback.CannotPostpone = s.Undo != nil && isNested(s.Header)
+	return rollback.Decide().Await
 }
 
 // takeOverWait turns an operation that would leave an unfinished resource as it is into an update that waits for it, unless --no-wait
-// or watch skips that wait.
+// or watch skips that wait. It does the same for an awaited resource that an earlier run has left unstable.
 func (s *StackTurn) takeOverWait(in *runstore.OperationInput, before *state.Resource) {
-	if unfinished.Of(before) == nil {
+	awaited := in.Operation.Await || s.Request.Options.Wait == provider.WaitFull
+	unseen := s.working.IsUnseen(in.Operation.LogicalID) && !slices.Contains(s.File.Stable, in.Operation.LogicalID)
+	if unfinished.Of(before) == nil && (!awaited || !unseen) {
 		return
 	}
 	in.Resend.Only = false // Its failure must not be tolerated.

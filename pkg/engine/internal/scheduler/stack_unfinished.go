@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -46,7 +45,7 @@ func (s *StackTurn) keepForUnfinished(ctx context.Context, planned plan.Operatio
 }
 
 // unfinishedUser returns the logical ID of an unreverted resource or nested stack that may need what an operation of a rollback would
-// delete. It returns "" if there is none.
+// delete. Any of them may, whatever its dependencies are. It returns "" if there is none.
 func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
 	revertsStack := resourcetype.IsStack(planned.Type) && planned.Action == plan.ActionUpdate && !workingstate.IsFollowUp(planned.ID)
 	if planned.Phase != plan.PhaseRollback || (planned.Action != plan.ActionDelete && !revertsStack) {
@@ -55,10 +54,8 @@ func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
 	if s.unfinished == nil {
 		s.unfinished = s.unreverted()
 	}
-
-	alone := &stability.Stack{Operations: []plan.Operation{planned}, Deployed: s.working.Record, Opaque: map[string]bool{planned.LogicalID: revertsStack}}
 	for _, id := range s.unfinished {
-		if id != planned.LogicalID && (slices.Contains(s.File.Dependencies[id], planned.LogicalID) || alone.DeletesUsedBy(id)) {
+		if id != planned.LogicalID {
 			return id
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // isObserved reports whether an operation that can tell depends on the resource of op, directly or through other nodes.
-func (j judge) isObserved(s *Stack, op plan.Operation) bool {
+func (j *judge) isObserved(s *Stack, op plan.Operation) bool {
 	if j.observed[op.Type] == nil {
 		j.observed[op.Type] = j.observedAs(op.Type)
 	}
@@ -17,7 +17,7 @@ func (j judge) isObserved(s *Stack, op plan.Operation) bool {
 }
 
 // observedAs returns the nodes that would have to be stable if they had the given type.
-func (j judge) observedAs(typeName string) map[Node]bool {
+func (j *judge) observedAs(typeName string) map[Node]bool {
 	var queue []Node
 	for _, s := range j.Stacks {
 		for _, op := range s.Operations {

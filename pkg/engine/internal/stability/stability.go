@@ -5,11 +5,12 @@
 //
 //   - The operation can still fail.
 //   - A custom resource, a service or a change of an existing resource depends on the resource, in any stack.
-//   - The deployment gives up something that the resource has used, or deletes something whose place it may take. To give up is to
-//     delete, to release a retained store, or to drop an imported value.
+//   - The deployment later gives up anything that is worth a wait, in any stack. To give up is to delete, to release a retained stateful
+//     resource, or to drop an imported value. No dependency says what running code uses, so none is consulted.
 //
 // The order of stacks is not a dependency, and a handler that only configures AWS can't tell whether a distribution is deployed. With
-// --no-wait, only the last case counts, and a run postpones what it gives up where it can.
+// --no-wait, only the last case counts, and a run postpones what it gives up where it can. A deploy that leaves a resource
+// unstable, whether it has changed that or an earlier run has, postpones everything that it would give up.
 //
 // The planner calls [Deployment.Decide] for each stack alone, and once for all stacks of a deployment. The stacks' runs get that second
 // result in crossstack.Forecast. The scheduler calls it for a rollback, which is planned during the run.
@@ -18,7 +19,6 @@ package stability
 import (
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -33,6 +33,11 @@ type Deployment struct {
 	Stacks []*Stack
 	// Needs has the direct dependencies of each node after the run.
 	Needs map[Node][]Node
+	// Follows reports whether the cleanup of one stack comes after the updates of another, by their IDs. One stack does not need it.
+	Follows func(stack, other string) bool
+	// CannotPostpone is true if something beyond the operations is given up, and can't be postponed: a pruned stack, or what the parent
+	// of a nested stack deletes after that has rolled itself back.
+	CannotPostpone bool
 }
 
 // Node is a resource, or a value that carries a dependency from one stack to another, such as an output. The Name of a resource is its
@@ -47,17 +52,16 @@ type Stack struct {
 	Desired map[string]map[string]any
 	// Deployed is the state before the operations. It may be nil.
 	Deployed *state.Record
-	// Parent is set for a nested stack, and LogicalID is then its resource in the parent.
-	Parent    *Stack
-	LogicalID string
 	// Opaque has the logical IDs whose operations stand for a whole stack with unknown changes.
 	Opaque map[string]bool
-	// Earlier has the deletes that an earlier deploy has postponed, by the logical ID of the resource that used them. They cause no wait.
-	Earlier map[string][]plan.Operation
-	// DropsImports is true if the stack gives up an imported value. The state does not say which of its resources have used that.
+	// Unseen are the logical IDs of the resources that an earlier run has left unstable, and that have not been seen stable since.
+	Unseen []string
+	// Postponed has the IDs of the operations that an earlier deploy has postponed. They are due once no stack has anything Unseen.
+	Postponed map[string]bool
+	// HandlerWaits has the IDs of the operations whose route waits for stability in every mode.
+	HandlerWaits map[string]bool
+	// DropsImports is true if the stack gives up an imported value.
 	DropsImports bool
-	// UsesDeleted is true if a later run of the deployment deletes resources that any existing resource of the stack may have used.
-	UsesDeleted bool
 	// Watch is true in a deploy of `slipway watch`. See UnfinishedMode.
 	Watch bool
 	// Awaited reports whether a decision about more stacks has asked for a wait. It may be nil.
@@ -78,82 +82,84 @@ func Alone(mode provider.WaitMode, s *Stack, dependencies ...map[string][]string
 	return Deployment{Mode: mode, Stacks: []*Stack{s}, Needs: needs}
 }
 
-// Verdict says what a run does about an operation whose resource stabilizes late.
-type Verdict struct {
-	// Await is true if the run waits until the resource is stable.
-	Await bool
-	// Postponed are the deletes and releases of the same stack that have to wait for a later deploy, because the run does not wait.
-	Postponed []plan.Operation
+// Decision says what a deployment waits for, and what makes it postpone.
+type Decision struct {
+	// Await has the operations that end only when their resource is stable, by stack and operation ID.
+	Await map[Node]bool
+	// Changing are the resources that the deployment changes without seeing them stable. What it would newly give up is postponed.
+	Changing []Node
+	// Unseen are those of Stack.Unseen that the deployment does not wait for. Everything that it would give up is postponed.
+	Unseen []Node
 }
 
-// Decide returns the verdicts by stack and operation ID. An operation that has none needs no more than the deployment's mode.
-//
-// It takes O(V+E) for each type that stabilizes late, and for each update of such a type also the number of the resource's dependencies.
-func (d Deployment) Decide() map[Node]Verdict {
-	verdicts := map[Node]Verdict{}
-	if d.Mode == provider.WaitFull || !slices.ContainsFunc(d.Stacks, (*Stack).HasLate) {
-		return verdicts
+// In returns the part of Changing and Unseen that is in some stacks, which selected picks by their IDs.
+func (d Decision) In(selected func(stack string) bool) Decision {
+	isElsewhere := func(n Node) bool { return !selected(n.Stack) }
+	return Decision{
+		Changing: slices.DeleteFunc(slices.Clone(d.Changing), isElsewhere),
+		Unseen:   slices.DeleteFunc(slices.Clone(d.Unseen), isElsewhere),
 	}
-	j := judge{Deployment: d, deletes: indexDeletes(d.Stacks), observed: map[string]map[Node]bool{}}
+}
+
+// Decide chooses the waits. An operation that is not in Decision.Await needs no more than the deployment's mode.
+//
+// It takes O(V+E) for each type that stabilizes late, and O(V) for each stack that has one.
+func (d Deployment) Decide() Decision {
+	j := judge{Deployment: d, decision: Decision{Await: map[Node]bool{}}, observed: map[string]map[Node]bool{}}
 	for _, s := range d.Stacks {
-		for _, op := range s.Operations {
-			if s.Late(op) {
-				verdicts[Node{s.ID, op.ID}] = j.verdict(s, op)
-			}
+		if s.NeedsDecision() {
+			j.decideIn(s)
 		}
 	}
-	return verdicts
+	return j.decision
 }
 
-// judge holds what the verdicts of a deployment share.
+// judge holds what the stacks of a deployment share while they are judged.
 type judge struct {
 	Deployment
-	deletes *deleteIndex
+	decision Decision
 	// observed caches the results of observedAs.
 	observed map[string]map[Node]bool
 }
 
-func (j judge) verdict(s *Stack, op plan.Operation) Verdict {
-	own, elsewhere := j.deletes.endangered(s, op)
-	if s.continues(op) {
-		own = s.withLaterDeletes(op.LogicalID, own)
-	}
+// decideIn adds the resources of one stack to the decision.
+func (j *judge) decideIn(s *Stack) {
+	after := j.lossesAfter(s)
 
-	worth := WorthWaiting(own)
-	losesImport := s.DropsImports && op.Action != plan.ActionCreate
-	var v Verdict
-	if s.ServesOldConfiguration(op) {
-		v.Postponed = own
-	}
-	switch {
-	case elsewhere, s.Awaited != nil && s.Awaited(op.LogicalID):
-		v.Await = true
-	case j.Mode == provider.WaitNone, s.Watch && s.continues(op):
-		keepsImports := len(v.Postponed) > 0 || s.continues(op) // The planner keeps them until a later deploy.
-		v.Await = (worth && v.Postponed == nil) || (losesImport && !keepsImports)
-	default:
-		v.Await = worth || losesImport || (len(own) > 0 && s.DropsImports) || s.mayFailLate(op) || j.isObserved(s, op)
-	}
-	if v.Await {
-		v.Postponed = nil
-	}
-	return v
-}
-
-// withLaterDeletes adds the deletes that wait for those of what an unfinished resource uses. The state has the dependencies of its newest
-// task definition, for example, but its tasks may still run an older one, whose queue has left the template.
-func (s *Stack) withLaterDeletes(user string, deletes []plan.Operation) []plan.Operation {
-	id := func(op plan.Operation) string { return op.ID }
-	later := plan.Plan{Operations: s.Operations}.WithDependents(collections.Map(deletes, id))
-	known := collections.Map(slices.Concat(deletes, s.Earlier[user]), id)
-
-	all := slices.Clone(deletes)
+	seen := map[string]bool{}
 	for _, op := range s.Operations {
-		if later[op.ID] && GivesUp(op) && !slices.Contains(known, op.ID) {
-			all = append(all, op)
+		switch {
+		case !writes(op):
+		case !s.Late(op):
+			seen[op.LogicalID] = UnfinishedMode(j.Mode, s.Watch) != provider.WaitNone
+		case j.Mode == provider.WaitFull:
+			seen[op.LogicalID] = true
+		case j.awaits(s, op, after.worthWaitingFor(s, op)):
+			j.decision.Await[Node{s.ID, op.ID}] = true
+			seen[op.LogicalID] = true
+		case s.HandlerWaits[op.ID]:
+			seen[op.LogicalID] = !op.Speculative
+		case after.concern(s, op):
+			j.decision.Changing = append(j.decision.Changing, Node{s.ID, op.LogicalID})
 		}
 	}
-	return all
+
+	for _, id := range s.Unseen {
+		if !seen[id] {
+			j.decision.Unseen = append(j.decision.Unseen, Node{s.ID, id})
+		}
+	}
+}
+
+// awaits reports whether a Late operation needs a full wait. worth is true if the deployment then gives up something that is worth it.
+func (j *judge) awaits(s *Stack, op plan.Operation, worth bool) bool {
+	switch {
+	case s.Awaited != nil && s.Awaited(op.LogicalID):
+		return true
+	case j.Mode == provider.WaitNone, s.Watch && s.continues(op):
+		return worth && (j.CannotPostpone || !s.servesOldConfiguration(op))
+	}
+	return worth || s.mayFailLate(op) || j.isObserved(s, op)
 }
 
 // Late reports whether an operation's provider may return before the resource is stable, unless it is asked to wait.
@@ -165,8 +171,8 @@ func (s *Stack) Late(op plan.Operation) bool {
 	return s.Opaque[op.LogicalID] || s.continues(op) || (late != nil && late(s.write(op)))
 }
 
-// ServesOldConfiguration reports whether the resource of an operation that is Late may use what it has used before, until it is stable.
-func (s *Stack) ServesOldConfiguration(op plan.Operation) bool {
+// servesOldConfiguration reports whether the resource of an operation that is Late may use what it has used before, until it is stable.
+func (s *Stack) servesOldConfiguration(op plan.Operation) bool {
 	return resourcetype.Of(op.Type).ServesOldConfiguration || s.continues(op)
 }
 
@@ -176,8 +182,10 @@ func (s *Stack) continues(op plan.Operation) bool {
 	return keepsResource && op.Phase == plan.PhaseForward && unfinished.Awaits(s.deployed(op.LogicalID))
 }
 
-// HasLate reports whether any operation of the stack is Late.
-func (s *Stack) HasLate() bool { return slices.ContainsFunc(s.Operations, s.Late) }
+// NeedsDecision reports whether the stack has an operation that is Late, or a resource that is Unseen.
+func (s *Stack) NeedsDecision() bool {
+	return len(s.Unseen) > 0 || slices.ContainsFunc(s.Operations, s.Late)
+}
 
 // mayFailLate reports whether an operation can still fail after AWS has accepted it. A rollback does not wait for that reason, because it
 // has nothing to fall back to.
@@ -205,12 +213,6 @@ func (s *Stack) deployed(logicalID string) *state.Resource {
 
 func writes(op plan.Operation) bool {
 	return op.Action == plan.ActionCreate || op.Action == plan.ActionUpdate || op.Action == plan.ActionReplace
-}
-
-// WorthWaiting reports whether some deletes justify a wait. Task definitions alone don't: every new image leaves one, and it costs nothing
-// to keep it until the next deploy.
-func WorthWaiting(deletes []plan.Operation) bool {
-	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return !resourcetype.Of(op.Type).FreeToKeep })
 }
 
 // UnfinishedMode returns the wait mode of a run for its unfinished resources. `slipway watch` does not wait for them by default, because

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -29,8 +28,8 @@ func fixOfUnfinishedService() *Stack {
 }
 
 func TestAFixWaitsBeforeItDeletesWhatAnOlderVersionUses(t *testing.T) {
-	if v := Alone(provider.WaitDefault, fixOfUnfinishedService()).Decide()[Node{Name: "Service"}]; !v.Await {
-		t.Errorf("the deploy does not wait, and postpones %v", v.Postponed)
+	if d := Alone(provider.WaitDefault, fixOfUnfinishedService()).Decide(); !d.Await[Node{Name: "Service"}] {
+		t.Errorf("the deploy does not wait: %+v", d)
 	}
 }
 
@@ -38,10 +37,9 @@ func TestAWatchPostponesWhatAnOlderVersionUses(t *testing.T) {
 	s := fixOfUnfinishedService()
 	s.Watch = true
 
-	v := Alone(provider.WaitDefault, s).Decide()[Node{Name: "Service"}]
+	d := Alone(provider.WaitDefault, s).Decide()
 
-	got := collections.Map(v.Postponed, func(op plan.Operation) string { return op.ID })
-	if want := []string{"OldTask", "Queue"}; !slices.Equal(got, want) {
-		t.Errorf("it postpones %v, want %v", got, want)
+	if want := []Node{{Name: "Service"}}; len(d.Await) > 0 || !slices.Equal(d.Changing, want) {
+		t.Errorf("the decision is %+v, want it to postpone for %v", d, want)
 	}
 }

@@ -58,6 +58,7 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	default:
 		// If another tool has restored the earlier entry, the entry alone does not show a conflict. So foreign counts as again.
 		ws.applyWrite(op, planned, before, after, again || foreign)
+		ws.noteUnstable(op, after)
 		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && !runstore.Unchanged(op) && physical.SameID(ws.Record.Resources[op.LogicalID], after) {
 			ws.SetDigests(op.LogicalID, op.Masked)
 		}

@@ -33,6 +33,10 @@ const (
 	UnexpectedState = "unexpected_state"
 	// OutsideValueChanged means that a value from outside the stack, such as an export, has changed since the plan was approved.
 	OutsideValueChanged = "outside_value_changed"
+	// NotStable means that a resource has not been seen stable since an earlier run has changed it.
+	NotStable = "not_stable"
+	// DataDeleted means that a rollback is refused, because the cleanup of a deploy that it would revert has deleted a stateful resource.
+	DataDeleted = "data_deleted"
 	// ExportInUse means that another stack uses an export or an output that a command would take away.
 	ExportInUse = "export_in_use"
 	// AssetOmitted means that an asset is neither published nor uploaded.

@@ -174,7 +174,13 @@ func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (sdk.Level, err
 	}
 	c.Note("deployment", cmp.Or(c.Noted("deployment"), mapped.Text(primary(described), "id")))
 	own := deploymentWith(described, "id", c.Noted("deployment"))
-	switch state := mapped.Text(own, "rolloutState"); {
+	state := mapped.Text(own, "rolloutState")
+	tasksFail := mapped.Int(own, "failedTasks") > 0 && mapped.Int(own, "runningCount") == 0
+	if state == "FAILED" || (state == "IN_PROGRESS" && tasksFail) {
+		c.Failing()
+	}
+
+	switch {
 	case state == "FAILED", own == nil && c.Since("unlisted") > time.Minute:
 		return sdk.NotYet, sdk.Broken("the deployment of the service has failed, or another has taken its place", new(mapped.Text(own, "rolloutStateReason")))
 	case state == "COMPLETED", own != nil && state == "" && len(mapped.List(described, "deployments")) == 1:
