@@ -2,7 +2,6 @@ package sim
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 const (
 	runningIsKept    = "nothing that the running tasks of a service use is deleted"
 	runningIsTracked = "a retained store that the running tasks of a service use stays in its stack's files"
+	servingIsKept    = "a deploy deletes a service with running tasks only if its successor has some"
 	sameResources    = "a complete automatic rollback leaves the same resources in the state"
 )
 
@@ -45,12 +45,19 @@ func (in *incident) takeCheckpoint() {
 
 func (in *incident) physicalIDs(stack string) map[string]string {
 	ids := map[string]string{}
-	if rec, _, err := in.states.Load(context.Background(), stack, region); err == nil {
-		for id, r := range rec.Resources {
-			ids[id] = r.PhysicalID
-		}
+	for id, r := range in.entries(stack) {
+		ids[id] = r.PhysicalID
 	}
 	return ids
+}
+
+// entries returns the resources in a stack's state, or nil if it has no state.
+func (in *incident) entries(stack string) map[string]*state.Resource {
+	rec, _, err := in.states.Load(context.Background(), stack, region)
+	if err != nil {
+		return nil
+	}
+	return rec.Resources
 }
 
 // checkGoingBack checks a run that has closed.
@@ -61,19 +68,24 @@ func (in *incident) checkGoingBack(h runlog.Header) {
 
 	in.checkTracked(h)
 	switch {
+	case h.Result == runlog.ResultSucceeded && h.Kind == runlog.KindStack && !isNested(h.Stack.Name):
+		in.establish(h)
 	case h.Rollback == runlog.RollbackComplete:
 		in.recordSituation(rolledBack)
 		in.checkSameResources(h)
-	case h.Result == runlog.ResultFailed && !h.Cancelled() && in.plansNoRollback(h.RunID):
+	case h.Result == runlog.ResultFailed && !h.Cancelled() && in.planOf(h.RunID).NoRollback:
 		in.recordSituation(notRolledBack)
 	}
 }
 
-// plansNoRollback reports whether the plan of a run has turned its rollback off.
-func (in *incident) plansNoRollback(runID string) bool {
-	var plan struct{ NoRollback bool }
-	stored, err := in.objects.Get(context.Background(), "slipway/runs/"+runID+"/plan.json")
-	return err == nil && json.Unmarshal(stored.Body, &plan) == nil && plan.NoRollback
+// establish notes that no rollback deletes the resources that a successful deploy has left in its stack.
+func (in *incident) establish(h runlog.Header) {
+	for _, t := range in.clouds[home].live {
+		stack, _, _ := strings.Cut(t.owner, "/")
+		if state.OutermostStack(stack) == h.Stack.Name && t.createdBy <= deploymentOf(h.RunID) {
+			t.health.established = true
+		}
+	}
 }
 
 // checkSameResources compares a stack's state after a rollback of the latest command with the checkpoint. A rollback recreates what its
@@ -94,9 +106,24 @@ func (in *incident) checkSameResources(h runlog.Header) {
 
 // checkUnusedByTasks checks a delete.
 func (in *incident) checkUnusedByTasks(runID string, gone *liveResource) {
-	if user := in.runningUser(gone); user != nil {
+	if user := in.runningUser(gone); user != nil && !in.leavesWithItsUse(runID, user) {
 		in.violate(runningIsKept, "run %s deletes %s, but tasks of %s (%s) use it", runID, gone.id, user.id, user.owner)
 	}
+}
+
+// checkSuccessorServes checks a deploy's delete of a workload that an earlier deploy has created.
+func (in *incident) checkSuccessorServes(runID string, gone *liveResource) {
+	now := in.s.time()
+	if gone.typ != serviceType || !gone.health.serves(now) {
+		return
+	}
+
+	for _, t := range in.clouds[home].live {
+		if t != gone && isSameWorkload(t, gone) && t.health.serves(now) {
+			return
+		}
+	}
+	in.violate(servingIsKept, "run %s deletes %s of %s, and no tasks are left", runID, gone.id, gone.owner)
 }
 
 // runningUser returns a service whose running tasks use a resource, or nil.

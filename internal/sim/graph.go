@@ -37,6 +37,7 @@ type resource struct {
 	text, replacements int
 	refs               []string // the logical IDs that this resource refers to; all come earlier in the stack
 	imports            []string // the exports of other stacks that this resource imports
+	values             []any    // further texts and intrinsic functions in its properties
 	dependsOn          string
 	// policy and replacePolicy are the DeletionPolicy and UpdateReplacePolicy.
 	policy, replacePolicy string
@@ -241,6 +242,7 @@ func (s *stack) render(r *resource) map[string]any {
 	for _, name := range r.imports {
 		parts = append(parts, map[string]any{"Fn::ImportValue": name})
 	}
+	parts = append(parts, r.values...)
 	var text any = map[string]any{"Fn::Join": []any{" ", parts}}
 	k := kindOf(r.typ)
 	props := map[string]any{}
@@ -273,7 +275,7 @@ func (s *stack) render(r *resource) map[string]any {
 		case "Value":
 			props["Value"] = strings.Repeat("v", 20) + number(r.replacements)
 		case "TopicName", "Name", "Role", "Family":
-			props[k.createOnly] = strings.ReplaceAll(s.name, "~", "-") + "-" + r.id + "-fixed" + number(r.replacements)
+			props[k.createOnly] = s.customName(r)
 		}
 	}
 	s.renderSecret(r, props)
@@ -293,6 +295,11 @@ func (s *stack) render(r *resource) map[string]any {
 		out["UpdateReplacePolicy"] = r.replacePolicy
 	}
 	return out
+}
+
+// customName returns the name that a template gives to a resource once it has been replaced.
+func (s *stack) customName(r *resource) string {
+	return strings.ReplaceAll(s.name, "~", "-") + "-" + r.id + "-fixed" + number(r.replacements)
 }
 
 func (s *stack) attributeOf(id string) string {

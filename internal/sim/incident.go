@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
@@ -20,7 +21,7 @@ import (
 // incident is a simulation in which a deploy hangs, and people try to get out of it.
 type incident struct {
 	*world
-	tiers []tier
+	tiers []*tier
 	// revertsHang is true while the earlier versions don't become stable either.
 	revertsHang bool
 	// waiting is true once an operation of the latest command has waited for a workload for longer than a healthy one needs.
@@ -39,9 +40,13 @@ type incident struct {
 
 // tier is what an incident adds to each stack. The workload uses the configuration, which each version replaces, like a task definition.
 // The client depends on the workload, and the neighbor does not.
-type tier struct{ config, workload, client, neighbor *resource }
-
-const configID = "Config"
+type tier struct {
+	link
+	stack            *stack
+	client, neighbor *resource
+	// oldConfig is the previous configuration, if the template still has it.
+	oldConfig *resource
+}
 
 // withIncident prepares an incident, and returns the function that plays it.
 func withIncident(w *world) func() {
@@ -73,19 +78,61 @@ func withIncident(w *world) func() {
 }
 
 func (in *incident) addTier(s *stack) {
-	t := tier{
-		config:   &resource{id: configID, typ: "AWS::EC2::DHCPOptions"},
-		workload: &resource{id: "Workload", typ: workloadKinds[in.rng.IntN(4)%len(workloadKinds)].name, refs: []string{configID}},
-		client:   &resource{id: "Client", typ: "AWS::SSM::Parameter", refs: []string{"Workload", "Workload"}}, // Ref and Fn::GetAtt
-		neighbor: &resource{id: "Neighbor", typ: "AWS::SSM::Parameter"},
+	workload := &resource{id: workloadID, typ: workloadKinds[in.rng.IntN(4)%len(workloadKinds)].name}
+	t := &tier{
+		link:     newLink(in.useOf(s, workload), s, workload),
+		stack:    s,
+		client:   &resource{id: "Client", typ: parameterType},
+		neighbor: &resource{id: "Neighbor", typ: parameterType},
 	}
 	in.tiers = append(in.tiers, t)
 
 	// The first resource is the stack's output, and the parameter of its nested stack.
-	s.resources = []*resource{s.resources[0], t.workload, t.config, t.client, t.neighbor}
+	s.resources = []*resource{s.resources[0], t.workload, t.client, t.neighbor}
 	if in.rng.IntN(3) == 0 {
 		slices.Reverse(s.resources[:2])
 	}
+
+	if t.use == fromParent {
+		t.holder = s.outer
+		t.config.id = "Kid" + configID
+		t.holder.resources = slices.Insert(t.holder.resources, 0, t.config)
+	} else {
+		s.resources = slices.Insert(s.resources, 2, t.config)
+	}
+	if t.setting != nil {
+		s.resources = slices.Insert(s.resources, 2, t.setting)
+	}
+	t.connectAll()
+}
+
+// useOf chooses how a workload gets its configuration. Most services get it in a way that no dependency shows.
+func (in *incident) useOf(s *stack, workload *resource) use {
+	if workload.typ != serviceType {
+		return byReference
+	}
+
+	uses := []use{byReference, throughParameter, byText, afterNewID}
+	if s.outer != nil {
+		uses = append(uses, fromParent, fromParent)
+	}
+	u := uses[hashed(in.seed, s.name, "use")>>32%uint64(len(uses))]
+	in.recordSituation(string(u))
+	return u
+}
+
+func (t *tier) connectAll() {
+	t.connect()
+	t.client.refs = []string{t.workload.id, t.workload.id} // Ref and Fn::GetAtt
+}
+
+// switchConfig gives the configuration a new logical ID. If keepsOld is true, the old one stays in the template until the next edit.
+func (t *tier) switchConfig(keepsOld bool) {
+	if keepsOld {
+		t.oldConfig = new(*t.config)
+		t.holder.resources = slices.Insert(t.holder.resources, 1, t.oldConfig)
+	}
+	t.config.id = strings.TrimRight(t.config.id, digits) + number(t.workload.text)
 }
 
 func (in *incident) play() {
@@ -164,13 +211,26 @@ func (in *incident) releaseBadVersion() {
 	}
 }
 
-func (in *incident) edit(t tier) {
+func (in *incident) edit(t *tier) {
 	t.workload.text++
 	t.client.text += in.rng.IntN(2)
-	t.config.replacements += min(in.rng.IntN(3), 1)
-	if in.rng.IntN(5) == 0 {
-		t.workload.replacements++
+	t.holder.resources = slices.DeleteFunc(t.holder.resources, func(r *resource) bool { return r == t.oldConfig })
+
+	switch change := in.rng.IntN(3); {
+	case change == 0:
+	case t.use == byReference || t.use == afterNewID:
+		t.config.replacements++
+	default:
+		t.switchConfig(change == 1)
 	}
+
+	switch change := in.rng.IntN(5); {
+	case change == 0:
+		t.workload.replacements++
+	case change < 3 && t.use == afterNewID:
+		t.workload.id = workloadID + number(t.workload.text)
+	}
+	t.connectAll()
 }
 
 // start submits a person's command for all stacks.
@@ -284,7 +344,10 @@ func (in *incident) releaseFix() {
 func (in *incident) repairByHand() {
 	in.s.note("somebody", "repair", "nothing crashes any more")
 	for _, t := range in.clouds[home].live {
-		t.health.crashing = false
+		if t.health.crashing {
+			t.health.crashing = false
+			t.health.repairedAt = in.s.time()
+		}
 	}
 }
 

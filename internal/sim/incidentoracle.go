@@ -210,14 +210,14 @@ func (in *incident) checkDelete(runID string, gone *liveResource) {
 
 	in.checkUnusedByTasks(runID, gone)
 	for _, t := range in.hanging() {
-		if refersTo(t.health.served+" "+textOf(t.typ, t.props), gone) && in.isCurrent(t) {
+		if refersTo(t.health.served+" "+textOf(t.typ, t.props), gone) && in.isCurrent(t) && !in.leavesWithItsUse(runID, t) {
 			in.violate(usedIsKept, "run %s deletes %s, but %s of %s is not stable", runID, gone.id, t.id, t.owner)
 		}
 	}
 
 	if in.requestOf(runID).Command == runlog.CommandDestroy {
 		for _, t := range in.clouds[home].live {
-			t.health.destroyed = t.health.destroyed || t.owner == gone.owner
+			t.health.destroyed = t.health.destroyed || isSameWorkload(t, gone)
 		}
 	}
 
@@ -225,8 +225,10 @@ func (in *incident) checkDelete(runID string, gone *liveResource) {
 	if !earlier || in.requestOf(runID).Command != runlog.CommandDeploy {
 		return
 	}
+
+	in.checkSuccessorServes(runID, gone)
 	for _, t := range in.clouds[home].live {
-		if t != gone && t.owner == gone.owner && t.health.served != "" {
+		if t != gone && isSameWorkload(t, gone) && t.health.served != "" {
 			return
 		}
 	}
@@ -268,6 +270,7 @@ func (j judged) Create(ctx context.Context, req provider.Request) (provider.Prog
 func (j judged) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	j.in.checkStart(ctx, req)
 	j.in.checkRevert(ctx, req)
+	j.in.checkRollbackIsOff(ctx, req)
 	progress, err := j.Provider.Update(ctx, req)
 	j.in.noteFailure(ctx, req, err)
 	return progress, err

@@ -53,6 +53,8 @@ func (w *world) watchRunObject(key string, was, body []byte) {
 	switch {
 	case name == "approval.json" && was == nil:
 		w.review(runID)
+	case name == "plan.json" && was == nil && w.incident != nil:
+		w.incident.checkPlan(runID)
 	case name == "cancel.json":
 		w.recordSituation("cancelled run")
 	case strings.HasPrefix(name, "vault/"):

@@ -47,10 +47,11 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 	opts.Rollout = strings.HasPrefix(t.Name(), "TestRollouts")
 	opts.Race = strings.HasPrefix(t.Name(), "TestRaces")
 	switch {
+	case opts.scenario != nil:
 	case strings.HasPrefix(t.Name(), "TestIncidents"):
 		opts.scenario = withIncident
 	case strings.HasPrefix(t.Name(), "TestStories"):
-		opts.scenario = withStory
+		opts.scenario = storyOf(seed).prepare
 	case strings.HasPrefix(t.Name(), "TestMerges"):
 		opts.scenario = withMerges
 	case strings.HasPrefix(t.Name(), "TestFreezes"):

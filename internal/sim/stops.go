@@ -99,7 +99,7 @@ func (in *incident) noteFailure(ctx context.Context, req provider.Request, err e
 	of := in.requestOf(acting.Of(ctx).RunID)
 	key := family(of.Root, req.Stack)
 	rejected := provider.KindOf(err) == provider.KindInvalid && isBad(req.Properties, req.Type)
-	if rejected && !req.Undoing && !of.Options.NoRollback && !in.plansNoRollback(acting.Of(ctx).RunID) {
+	if rejected && !req.Undoing && in.rollsBack(acting.Of(ctx).RunID) {
 		in.stops.failures[key] = &stopwatch{reason: stoppedByFailure, since: in.s.time()}
 	}
 }

@@ -8,17 +8,20 @@ import (
 var allStories = flag.Bool("stories", false, "play all stories")
 
 func TestStories(t *testing.T) {
+	required := []string{
+		notRolledBack, rolledBack, string(throughParameter), string(fromParent), string(fromNestedStack), string(byText), string(afterNewID),
+	}
 	if *allStories {
-		playScenarios(t, stories, notRolledBack, rolledBack)
+		playScenarios(t, stories, required...)
 		return
 	}
 	if *seeds == 1 {
 		t.Log(storyOf(*seed))
 	}
-	playScenarios(t, 40, notRolledBack, rolledBack)
+	playScenarios(t, 40, required...)
 }
 
-// Each of these stories has shown a bug. The test fails if a seed comes to play another story.
+// Each of these stories has shown a bug. The seed chooses the mode and the order of the calls.
 func TestStoriesThatHaveShownBugs(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
@@ -27,27 +30,23 @@ func TestStoriesThatHaveShownBugs(t *testing.T) {
 	}{
 		{
 			"a retained store is not released under running tasks", 11,
-			story{inSameStack, retainedConfig, true, [3]storyMove{cancelledCrash, crashWithNewConfig, sameAgain}},
+			story{shape{byReference, retainedConfig}, true, [3]storyMove{cancelledCrash, crashWithNewConfig, sameAgain}},
 		},
 		{
 			"a retry does not leave the state on a reused store", 17,
-			story{inNestedStack, retainedConfig, true, [3]storyMove{cancelledCrash, failingFix, sameAgain}},
+			story{shape{fromParent, retainedConfig}, true, [3]storyMove{cancelledCrash, failingFix, sameAgain}},
 		},
 		{
 			"the previous commit keeps what a nested service uses", 1311,
-			story{inNestedStack, renamedConfig, true, [3]storyMove{cancelledCrash, failingFix, previousCommit}},
+			story{shape{fromParent, renamedConfig}, true, [3]storyMove{cancelledCrash, failingFix, previousCommit}},
 		},
 		{
 			"a rollback waits for a service that drops an import", 1607,
-			story{inImportingStack, replacedConfig, true, [3]storyMove{failingFix, previousCommit, sameAgain}},
+			story{shape{byImport, replacedConfig}, true, [3]storyMove{failingFix, previousCommit, sameAgain}},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := storyOf(tt.seed); got != tt.story {
-				t.Fatalf("in story %d, %s", tt.seed, got)
-			}
-
-			if r := play(t, tt.seed, Options{}); r.Violation != "" {
+			if r := play(t, tt.seed, Options{scenario: tt.story.prepare}); r.Violation != "" {
 				t.Errorf("%s: %s", r.Violation, r.Why)
 			}
 		})

@@ -45,6 +45,8 @@ type health struct {
 	writtenAt time.Time
 	readyAt   time.Time
 	crashing  bool
+	// repairedAt is the last time at which somebody has ended its crashes by hand.
+	repairedAt time.Time
 	// mixed is true from the start of a rolling update until one has completed.
 	mixed bool
 	// unfinished is true from a write until the provider has reported the success of an operation.
@@ -58,6 +60,8 @@ type health struct {
 	usable bool
 	// accepted is true once a deploy with --no-wait has succeeded, apart from its cleanup, while the workload was unfinished.
 	accepted bool
+	// established is true once a deploy of its stack has succeeded, so that no rollback deletes it.
+	established bool
 	// destroyed is true once a destroy has tried to delete the workload or its replacement. A deploy may complete that.
 	destroyed bool
 }
@@ -74,6 +78,9 @@ func (h health) running(now time.Time) string {
 	}
 	return h.earlier + " " + h.text
 }
+
+// serves reports whether any version has come up.
+func (h health) serves(now time.Time) bool { return h.ready(now) || strings.TrimSpace(h.earlier) != "" }
 
 // hangs reports whether a workload is unfinished and not stable.
 func (h health) hangs(now time.Time) bool { return h.unfinished && (h.mixed || !h.ready(now)) }
