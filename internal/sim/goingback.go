@@ -13,10 +13,11 @@ import (
 
 // The invariants about going back. They judge by the tasks that run in the simulated cloud, and not by what an operation has reported.
 const (
-	runningIsKept    = "nothing that the running tasks of a service use is deleted"
-	runningIsTracked = "a retained store that the running tasks of a service use stays in its stack's files"
-	servingIsKept    = "a deploy deletes a service with running tasks only if its successor has some"
-	sameResources    = "a complete automatic rollback leaves the same resources in the state"
+	runningIsKept     = "nothing that the running tasks of a service use is deleted"
+	runningIsTracked  = "a retained store that the running tasks of a service use stays in its stack's files"
+	servingIsKept     = "a deploy deletes a service with running tasks only if its successor has some"
+	failingIsReported = "no deploy succeeds while the tasks of an earlier deploy or rollback crash"
+	sameResources     = "a complete automatic rollback leaves the same resources in the state"
 )
 
 // The scenarios that the stories must cover.
@@ -67,6 +68,7 @@ func (in *incident) checkGoingBack(h runlog.Header) {
 	}
 
 	in.checkTracked(h)
+	in.checkFailingIsReported(h)
 	switch {
 	case h.Result == runlog.ResultSucceeded && h.Kind == runlog.KindStack && !isNested(h.Stack.Name):
 		in.establish(h)
@@ -75,6 +77,22 @@ func (in *incident) checkGoingBack(h runlog.Header) {
 		in.checkSameResources(h)
 	case h.Result == runlog.ResultFailed && !h.Cancelled() && in.planOf(h.RunID).NoRollback:
 		in.recordSituation(notRolledBack)
+	}
+}
+
+// checkFailingIsReported checks the result of a story's command. After a fault, a deploy may be unable to read the service.
+func (in *incident) checkFailingIsReported(h runlog.Header) {
+	if in.story == nil || h.RunID != h.Root || h.Result != runlog.ResultSucceeded {
+		return
+	}
+
+	live := in.clouds[home].live
+	for _, key := range slices.Sorted(maps.Keys(live)) {
+		t := live[key]
+		isEarlier := deploymentOf(t.health.writtenBy) < deploymentOf(h.RunID)
+		if t.health.crashing && isEarlier && in.isCurrent(t) {
+			in.violate(failingIsReported, "run %s succeeds, but the tasks of %s (%s) crash", h.RunID, t.id, t.owner)
+		}
 	}
 }
 

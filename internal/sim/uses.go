@@ -84,11 +84,14 @@ func isSameWorkload(a, b *liveResource) bool {
 }
 
 // leavesWithItsUse reports whether a run may delete a service, and so may delete what it uses at the same time. Only a dependency orders two
-// deletes, so that is accepted for the services of a random incident whose use has none.
+// deletes, so that is accepted if no dependency shows the use.
 func (in *incident) leavesWithItsUse(runID string, user *liveResource) bool {
 	isHidden := slices.ContainsFunc(in.tiers, func(t *tier) bool {
 		return t.use != byReference && strings.HasPrefix(user.owner, t.stack.name+"/"+workloadID)
 	})
+	if in.story != nil {
+		isHidden = in.story.use == byText
+	}
 	if !isHidden {
 		return false
 	}

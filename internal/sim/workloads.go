@@ -159,7 +159,9 @@ func (d *workload) Poll(ctx context.Context, req provider.Request, h provider.Ha
 func (d *workload) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
 	found, err := d.direct.Read(ctx, req)
 	if err == nil && req.Wait == provider.WaitFull {
-		found.Unstable = !d.c.get(req.Type, req.PhysicalID).health.ready(d.c.w.s.time())
+		t := d.c.get(req.Type, req.PhysicalID)
+		found.Unstable = !t.health.ready(d.c.w.s.time())
+		found.Failing = t.typ == serviceType && t.health.crashing
 	}
 	return found, err
 }
