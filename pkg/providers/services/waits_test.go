@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/sdktest"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -107,6 +109,32 @@ func TestEachModeWaitsForItsLevelAndReportsFailuresUntilThen(t *testing.T) {
 					t.Errorf("%s is not awaited by default, want the fact StabilizesLate", c.typeName)
 				}
 			}
+		}
+	}
+}
+
+func TestAReadTellsAFailingServiceFromASlowOne(t *testing.T) {
+	const service = "AWS::ECS::Service"
+	for deployment, want := range map[string]bool{
+		`"rolloutState": "IN_PROGRESS", "runningCount": 0, "failedTasks": 0`: false,
+		`"rolloutState": "IN_PROGRESS", "runningCount": 0, "failedTasks": 1`: true,
+		`"rolloutState": "IN_PROGRESS", "runningCount": 1, "failedTasks": 1`: false,
+		`"rolloutState": "IN_PROGRESS", "runningCount": 1, "failedTasks": 3`: true,
+		`"rolloutState": "IN_PROGRESS", "runningCount": 2, "failedTasks": 3`: false,
+		`"rolloutState": "COMPLETED", "runningCount": 0, "failedTasks": 3`:   false,
+		`"rolloutState": "FAILED", "runningCount": 1, "failedTasks": 0`:      true,
+	} {
+		p := sdktest.Provider(t, setOf(service), service, clocktest.NewFake(time.Unix(0, 0)), func(*http.Request, string) (int, string) {
+			return http.StatusOK, `{"services": [{"serviceArn": "a/c/s", "status": "ACTIVE",
+				"deployments": [{"id": "d", "status": "PRIMARY", "desiredCount": 2, ` + deployment + `}]}]}`
+		})
+
+		found, err := p.Read(t.Context(), provider.Request{Type: service, PhysicalID: "a/c/s", Wait: provider.WaitFull})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found.Failing != want {
+			t.Errorf("%s: Failing is %t, want %t", deployment, found.Failing, want)
 		}
 	}
 }

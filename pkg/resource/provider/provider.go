@@ -252,7 +252,7 @@ type Snapshot struct {
 	Unread []string
 	// Unstable is true if the last change of the resource is still in progress, or has failed. Only a Read with WaitFull reports it.
 	Unstable bool
-	// Failing is true if that change is not only slow: it has failed, or none of its tasks runs and some have failed.
+	// Failing is true if that change is not only slow: it has failed, or its tasks keep failing.
 	Failing bool
 	// Code is the digest of a function's code, or "".
 	Code string

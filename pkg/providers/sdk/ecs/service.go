@@ -162,6 +162,19 @@ func deploymentWith(service any, field, value string) mapped.Doc {
 
 func primary(service any) mapped.Doc { return deploymentWith(service, "status", "PRIMARY") }
 
+// repeatedFailures is the number of failed tasks that can't be put down to chance. It is the lowest threshold of ECS's circuit breaker.
+const repeatedFailures = 3
+
+// tasksFail reports whether the tasks of an ECS deployment fail. A task that crashes may count as running for a moment.
+func tasksFail(deployment mapped.Doc) bool {
+	failed := mapped.Int(deployment, "failedTasks")
+	running := mapped.Int(deployment, "runningCount")
+	if running == 0 {
+		return failed > 0
+	}
+	return failed >= repeatedFailures && running < mapped.Int(deployment, "desiredCount")
+}
+
 // level reports how far the ECS deployment that this operation started has stabilized. Checking the service is not enough, because the
 // service also reaches a steady state after the circuit breaker rolls a deployment back.
 func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (sdk.Level, error) {
@@ -175,8 +188,7 @@ func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (sdk.Level, err
 	c.Note("deployment", cmp.Or(c.Noted("deployment"), mapped.Text(primary(described), "id")))
 	own := deploymentWith(described, "id", c.Noted("deployment"))
 	state := mapped.Text(own, "rolloutState")
-	tasksFail := mapped.Int(own, "failedTasks") > 0 && mapped.Int(own, "runningCount") == 0
-	if state == "FAILED" || (state == "IN_PROGRESS" && tasksFail) {
+	if state == "FAILED" || (state == "IN_PROGRESS" && tasksFail(own)) {
 		c.Failing()
 	}
 
