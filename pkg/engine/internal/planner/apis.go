@@ -170,7 +170,8 @@ func (a *apiPlan) addChange(api resourcetype.API, n node, c diff.Change) {
 		a.created = append(a.created, n)
 	}
 
-	leaves := c.Action == diff.ActionReplace || (c.Action == diff.ActionDelete && c.Leftover == "")
+	// No stage serves a deployment whose delete an earlier deploy has postponed.
+	leaves := c.Action == diff.ActionReplace || (c.Action == diff.ActionDelete && c.Leftover == "" && !c.Postponed)
 	if deployed := workingstate.Entry(n.plan.current, n.name); c.Type == api.Deployment && leaves && deployed != nil {
 		a.leaving = append(a.leaving, deployed.PhysicalID)
 	}
