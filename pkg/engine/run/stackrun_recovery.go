@@ -140,10 +140,13 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	if err := scheduler.ReportStale(&h, file, ops, l, nil); err != nil {
 		return Settled{}, err
 	}
+	e.closer().Verdict(&h, file, ops)
+	if err := e.closer().InheritDeletedData(ctx, &h, ops, l); err != nil {
+		return Settled{}, err
+	}
 	if err := e.closer().ReportUnfinished(ctx, &h, file, ops, l); err != nil {
 		return Settled{}, err
 	}
-	e.closer().Verdict(&h, file, ops)
 	return e.closeInterrupted(ctx, h)
 }
 

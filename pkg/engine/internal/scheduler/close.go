@@ -138,6 +138,9 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)
 	nameUnstable(h, file, ops, ws.Record, unstable)
+	if result == runlog.ResultFailed && h.Rollback != runlog.RollbackComplete {
+		err = cmp.Or(err, c.InheritDeletedData(ctx, h, ops, ws))
+	}
 	err = cmp.Or(err, c.ReportUnfinished(ctx, h, file, ops, ws))
 	err = cmp.Or(err, warnOfOutdated(h, file, ops, ws.Record))
 	unreverted, journalErr := c.unreverted(ctx, *h, ws, result)

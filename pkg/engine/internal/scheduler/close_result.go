@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -87,15 +86,6 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	}
 	h.DeletedData = h.Command == runlog.CommandDeploy && hasDeletedData(file.Plan, ops)
 	return result
-}
-
-// hasDeletedData reports whether the cleanup of a deploy has deleted a stateful resource.
-func hasDeletedData(p plan.Plan, ops map[string]runlog.Op) bool {
-	return slices.ContainsFunc(p.Operations, func(planned plan.Operation) bool {
-		op := ops[planned.ID]
-		deleted := op.Action == string(plan.ActionDelete) && op.Status == runlog.OpSucceeded && !runstore.Unchanged(op)
-		return deleted && planned.Phase == plan.PhaseCleanup && planrisk.IsStore(planned.Type)
-	})
 }
 
 // failureOf returns the failure of a run that an operation has caused. onlyStopped is true if the real cause is in another run.
