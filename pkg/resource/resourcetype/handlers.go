@@ -259,6 +259,7 @@ var handlerRules = map[string]HandlerRules{
 		ComparesWriteOnly: func(map[string]any) bool { return true },
 	},
 	"AWS::RDS::DBProxyTargetGroup":             {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
+	"AWS::RDS::GlobalCluster":                  {Source: handlerSources + "rds", Irreversible: irreversibleInDatabase},
 	"AWS::Redshift::Cluster":                   keeping("MasterUserPassword", "ManageMasterPassword"),
 	"AWS::RedshiftServerless::Namespace":       keeping("AdminUserPassword", "AdminUsername ManageAdminPassword"),
 	"AWS::Route53Resolver::FirewallDomainList": keeping("Domains", "DomainFileUrl"),
