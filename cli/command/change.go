@@ -425,7 +425,7 @@ func planDiagnostics(h runlog.Header) diag.Diagnostics {
 // the function adds the reason for the failure to the list.
 func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	list := h.Diagnostics.InStack(h.Stack.Name)
-	explained := list.HasErrors() || h.Failure.HasCode(codes.Superseded) || h.Failure.HasCode(codes.NotInForce)
+	explained := list.HasErrors() || h.Failure.HasCode(codes.Superseded) || h.Failure.HasCode(codes.NotInForce) || h.Failure.HasCode(codes.NotRestored)
 	if !explained && h.Failure != nil && h.Failure.Summary != "" {
 		f := h.Failure
 		d := diag.Diagnostic{Severity: diag.Error, Code: f.Code, Summary: f.Summary, Detail: f.Detail, LogicalID: f.LogicalID, Stack: h.Stack.Name}

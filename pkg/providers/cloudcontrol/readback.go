@@ -93,20 +93,21 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 
 // verified checks the read after an update, because a handler can report a success and change nothing
 // (https://github.com/go-to-k/cdkd/blob/b7866473/src/provisioning/cloud-control/unapplied-update.ts). While a changed property still has its
-// previous value, the resource is read again. The read may only be late, so the update does not fail. A rollback is not checked, because
-// AWS can't revert some settings.
+// previous value, the resource is read again. The read may only be late, so the update does not fail.
 func verified(req provider.Request, h handle, done provider.Progress) (provider.Progress, error) {
-	if req.Undoing {
-		done.Warning = notReverted(req)
-		return done, nil
-	}
-
 	stale := collections.SortUnique(slices.Concat(readback.Unchanged(req, done.Observed), readback.Untagged(req, done.Observed)))
+	if req.Undoing {
+		stale = unrestored(req, done.Observed)
+	}
 	if len(stale) > 0 && h.StaleReads < maxStaleReads && !req.Stop {
 		h.StaleReads++
 		progress, err := unfinished(req, h, readDelay(h.StaleReads-1))
 		progress.Waiting = "a read still returns the previous value of " + strings.Join(stale, ", ")
 		return progress, err
+	}
+	if req.Undoing {
+		done.NotInForce = readback.NotRestored(stale).And(notReverted(req))
+		return done, nil
 	}
 	if len(stale) > 0 {
 		done.NotInForce = &provider.NotInForce{
@@ -121,6 +122,12 @@ func verified(req provider.Request, h handle, done provider.Progress) (provider.
 		done.Warning = readback.Warning(kept)
 	}
 	return done, nil
+}
+
+// unrestored returns the properties that still have the values which a rollback reverts, except those that AWS can't revert.
+func unrestored(req provider.Request, live map[string]any) []string {
+	kept := irreversible(req, req.Previous, req.Properties, live)
+	return slices.DeleteFunc(readback.Unrestored(req, nil, live), func(name string) bool { return slices.Contains(kept, name) })
 }
 
 // resultWithoutRead builds the result of an operation whose resource can't be read. The result has no live properties for later drift
@@ -143,7 +150,7 @@ func resultWithoutRead(req provider.Request, id string, attributes map[string]an
 	}
 	// The warning leaves out AWS's error message. That message could contain a secret, and warnings are not redacted.
 	warning := fmt.Sprintf("Cloud Control could not read %s (%s), so it has no drift baseline and may lack attributes", req.LogicalID, code)
-	return provider.Progress{Done: true, PhysicalID: id, Attributes: attributes, Warning: warning}, nil
+	return provider.Progress{Done: true, PhysicalID: id, Attributes: attributes, Warning: warning, NotInForce: notReverted(req)}, nil
 }
 
 // attributesOfEvent extracts the resource's attributes from the progress event of a successful create.

@@ -161,7 +161,7 @@ func TestAnUpdateThatMayHaveWorkedCausesNoWarning(t *testing.T) {
 		"the change has arrived":       {previous: `{"State":"ENABLED"}`, desired: `{"State":"DISABLED"}`, live: `{"State":"DISABLED"}`},
 		"the value may be the default": {previous: `{"State":"ENABLED"}`, desired: `{}`, live: `{"State":"ENABLED"}`},
 		"AWS may normalize the value":  {previous: `{"Description":"a b"}`, desired: `{"Description":"A  b"}`, live: `{"Description":"a b"}`},
-		"the update is a rollback":     {`{"State":"ENABLED"}`, `{"State":"DISABLED"}`, `{"State":"ENABLED"}`, true},
+		"a rollback has arrived":       {`{"State":"ENABLED"}`, `{"State":"DISABLED"}`, `{"State":"DISABLED"}`, true},
 		"the property is write-only": {
 			previous: `{"RecursiveDeleteOption":false}`, desired: `{"RecursiveDeleteOption":true}`, live: `{"RecursiveDeleteOption":false}`,
 		},

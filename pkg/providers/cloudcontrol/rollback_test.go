@@ -1,7 +1,9 @@
 package cloudcontrol
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
@@ -52,6 +54,10 @@ func TestTheRollbackOfADatabaseKeepsWhatRDSCannotRevert(t *testing.T) {
 			"DBInstance", `{"EngineVersion":"17.1","DBParameterGroupName":"b"}`, `{"EngineVersion":"16.3","DBParameterGroupName":"a"}`,
 			`{"Engine":"postgres","EngineVersion":"16.8","DBParameterGroupName":"b"}`, `{"Engine":"postgres","EngineVersion":"16.8","DBParameterGroupName":"a"}`,
 		},
+		"the version of a global cluster": {
+			"GlobalCluster", `{"EngineVersion":"17.4","DeletionProtection":true}`, `{"EngineVersion":"16.4","DeletionProtection":false}`,
+			`{"EngineVersion":"17.4","DeletionProtection":true}`, `{"EngineVersion":"17.4","DeletionProtection":false}`,
+		},
 		"not a new password": {"DBInstance", `{"MasterUserPassword":"q"}`, `{"MasterUserPassword":"p"}`, `{}`, `{"MasterUserPassword":"p"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -70,5 +76,31 @@ func TestADeployThatLowersTheStorageOfADatabaseIsLeftToRDS(t *testing.T) {
 
 	if got := modelOfUpdate(t, req, larger); !jsonvalue.Equal(got, decoded(t, smaller)) {
 		t.Errorf("the handler gets %v, want %s", got, smaller)
+	}
+}
+
+func TestARollbackReportsWhatItHasNotRestored(t *testing.T) {
+	for name, c := range map[string]struct {
+		typeName, attempted, earlier, live string
+		want                               []string
+		waits                              bool
+	}{
+		"an ignored revert":       {"Athena::WorkGroup", `{"State":"ENABLED"}`, disabled, `{"State":"ENABLED"}`, []string{"State"}, true},
+		"an ignored removal":      {"Athena::WorkGroup", `{"Description":"new"}`, `{}`, `{"Description":"new"}`, []string{"Description"}, true},
+		"a write-only property":   {"Amplify::App", `{"AccessToken":"t"}`, `{}`, `{}`, []string{"AccessToken"}, false},
+		"not an irreversible one": {"RDS::GlobalCluster", `{"EngineVersion":"17.4"}`, `{"EngineVersion":"16.4"}`, `{"EngineVersion":"17.4"}`, nil, false},
+	} {
+		done, waited := updateUnheeded(t, provider.Request{Type: "AWS::" + c.typeName, Undoing: true}, c.attempted, c.earlier, c.live, nil)
+
+		var got []string
+		if done.NotInForce != nil {
+			got = done.NotInForce.Properties
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: %q is not restored, want %q", name, got, c.want)
+		}
+		if (waited >= time.Minute) != c.waits {
+			t.Errorf("%s: the rollback has waited for %s", name, waited)
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/providers/internal/readback"
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/resets"
 	"github.com/slipway-cdk/slipway/pkg/resource/livemodel"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -49,8 +50,10 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	case err != nil:
 		return resultWithoutRead(req, req.PhysicalID, attributesAfterUpdate(req), err)
 	}
-	live.Warning = notReverted(req)
-	live.NotInForce = provider.UnclearItems(unclear)
+	live.NotInForce = provider.UnclearItems(unclear).And(notReverted(req))
+	if req.Undoing {
+		live.NotInForce = live.NotInForce.And(readback.NotRestored(unrestored(keeping, live.Observed)))
+	}
 	if req.Unfinished != nil && req.Unfinished.Partial {
 		return p.afterEarlier(ctx, req, live)
 	}
@@ -62,7 +65,7 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 func (p *Provider) afterEarlier(ctx context.Context, req provider.Request, live provider.Progress) (provider.Progress, error) {
 	token := req.Unfinished.Request
 	if token == "" {
-		live.Warning = cmp.Or(live.Warning, "an earlier request for "+req.LogicalID+" may still be running, and its token is not known")
+		live.Warning = "an earlier request for " + req.LogicalID + " may still be running, and its token is not known"
 		return live, nil
 	}
 
@@ -99,13 +102,20 @@ func modelsOf(req provider.Request, live map[string]any) (previous, desired map[
 	previous = desiredModel(t, req.Previous)
 	desired = desiredModel(t, req.Properties)
 
-	irreversible := resourcetype.HandlersOf(req.Type).Irreversible
-	if !req.Undoing || irreversible == nil {
+	kept := irreversible(req, previous, desired, live)
+	if len(kept) == 0 {
 		return previous, desired
 	}
-
-	kept := irreversible(resourcetype.Edit{Type: req.Type, Before: previous, After: desired}, live)
 	return collections.Omit(previous, kept...), collections.Omit(desired, kept...)
+}
+
+// irreversible returns the properties that AWS can't revert, if the update is a rollback.
+func irreversible(req provider.Request, previous, desired, live map[string]any) []string {
+	rule := resourcetype.HandlersOf(req.Type).Irreversible
+	if !req.Undoing || rule == nil {
+		return nil
+	}
+	return rule(resourcetype.Edit{Type: req.Type, Before: previous, After: desired}, live)
 }
 
 // sendPatch starts the update request. It also handles a retry after a lost response. In that case the first patch may already have changed
@@ -184,11 +194,19 @@ func reverted(t *schema.Type, at []string, from, to, live any) bool {
 	return jsonvalue.Equal(to, live)
 }
 
-// notReverted returns a warning if a rollback can't remove write-only properties that the update has added.
-func notReverted(req provider.Request) string {
-	kept := livemodel.Kept(req.Schema(), req.Previous, req.Properties)
-	if !req.Undoing || len(kept) == 0 {
-		return ""
+// notReverted returns the write-only properties that the update has added and that its rollback can't remove, or nil.
+func notReverted(req provider.Request) *provider.NotInForce {
+	if !req.Undoing {
+		return nil
 	}
-	return req.LogicalID + " may keep its new " + strings.Join(kept, ", ") + ", because Cloud Control can't remove a write-only property"
+	kept := livemodel.Kept(req.Schema(), req.Previous, req.Properties)
+	if len(kept) == 0 {
+		return nil
+	}
+
+	properties := collections.Map(kept, func(path string) string { return strings.Split(path, ".")[0] })
+	return &provider.NotInForce{
+		Properties: collections.SortUnique(properties),
+		Reason:     "it may keep its new " + strings.Join(kept, ", ") + ", because Cloud Control can't remove a write-only property",
+	}
 }

@@ -142,7 +142,7 @@ func orFine(err error) error {
 	return err
 }
 
-// checkChange changes and reverts every mutable property, first alone and then all together.
+// checkChange changes and reverts every mutable property, first alone and then all together. It also rolls the last change back.
 func (l *life) checkChange() error {
 	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
@@ -167,7 +167,39 @@ func (l *life) checkChange() error {
 	if r, err = l.update(r, l.c.Properties); err != nil {
 		return fmt.Errorf("changing everything back: %w", err)
 	}
+	if err := l.checkRollback(r, all); err != nil {
+		return fmt.Errorf("rolling back: %w", err)
+	}
 	return l.remove(r)
+}
+
+// checkRollback updates a resource and reverts that as the engine would. The provider must report nothing as unrestored.
+func (l *life) checkRollback(r createdResource, failed map[string]any) error {
+	if len(l.c.Change) == 0 {
+		return nil
+	}
+	before, err := l.read(r.id, collections.Merge(failed, r.properties))
+	if err != nil {
+		return err
+	}
+	if _, err := l.runStep(l.provider().Update, l.change(r, failed)); err != nil {
+		return err
+	}
+
+	req := l.change(createdResource{id: r.id, attributes: r.attributes, properties: failed}, r.properties)
+	req.Undoing = true
+	req.Former = collections.Merge(req.Former)
+	for _, added := range provider.RemovedSettings(l.c.Type, provider.RouteSDK, failed, r.properties) {
+		if value, _ := jsonvalue.Field(before, strings.Split(added.Path, ".")...); value != nil || !strings.Contains(added.Path, ".") {
+			req.Former[added.Path] = value
+		}
+	}
+
+	p, err := l.runStep(l.provider().Update, req)
+	if err == nil && p.NotInForce != nil {
+		return fmt.Errorf("%s is not restored: %s", strings.Join(p.NotInForce.Properties, ", "), p.NotInForce.Reason)
+	}
+	return err
 }
 
 // checkRemove checks that a removed property is reset or kept, as the case specifies.

@@ -298,7 +298,7 @@ A property or field is skipped if the update adds another one beside it, because
 
 ## What is not read back
 
-The read-back must never fail a correct update. It therefore skips rollbacks, SDK providers with ´--no-wait´, added properties,
+The read-back must never fail a correct update. It therefore skips SDK providers with ´--no-wait´, added properties,
 write-only properties, and changes that AWS may normalize, such as a name for an ARN. It also skips these settings:
 
 | Type | Settings | Reason |

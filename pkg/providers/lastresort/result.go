@@ -9,12 +9,16 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/providers/internal/readback"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
 // maxReads is the maximum number of attempts to read a resource that is not readable yet.
 const maxReads = 5
+
+// maxStaleReads is how often the read after a revert is repeated while it has values of the failed deploy. That takes about a minute.
+const maxStaleReads = 20
 
 // readResult is the last step of a create or an update. It reads the CloudFormation stack's outputs, which have every value that the user's
 // template needs. It also reads the resource itself. If that read fails, the operation still succeeds, but drift detection has no recorded
@@ -31,6 +35,14 @@ func (o *operation) readResult(ctx context.Context) error {
 	if (provider.Retryable(err) || provider.IsNotFound(err)) && o.Polls < maxReads {
 		return nil
 	}
+	var unrestored []string
+	if o.req.Undoing {
+		unrestored = readback.Unrestored(o.req, nil, live.Properties)
+	}
+	if len(unrestored) > 0 && o.Polls < maxStaleReads && !o.req.Stop {
+		return nil
+	}
+
 	attributes := object{}
 	maps.Copy(attributes, live.Attributes)
 	for _, name := range o.outputs() {
@@ -40,7 +52,7 @@ func (o *operation) readResult(ctx context.Context) error {
 	}
 	o.result = provider.Progress{
 		Done: true, PhysicalID: id, Attributes: attributes, Observed: live.Properties, Unread: live.Unread,
-		OwnStack: &provider.OwnStack{ID: o.stack.ID, Ref: ref},
+		OwnStack: &provider.OwnStack{ID: o.stack.ID, Ref: ref}, NotInForce: readback.NotRestored(unrestored),
 	}
 	return nil
 }

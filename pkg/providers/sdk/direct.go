@@ -167,6 +167,8 @@ type Live struct {
 	Attributes map[string]any
 	// Code is the digest of a function's code.
 	Code string
+	// Stopped is that of provider.Snapshot.
+	Stopped bool
 	// unread lists the properties that the read skipped to save an API call (see Call.Asks).
 	unread []string
 	mark   string

@@ -105,6 +105,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	}
 	found := provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread, Mark: live.mark}
 	found.Code = live.Code
+	found.Stopped = live.Stopped
 	if req.Wait == provider.WaitFull && req.Properties == nil {
 		pos := &position{ID: req.PhysicalID}
 		level, err := m.level(ctx, m.call(req, pos))

@@ -87,7 +87,6 @@ func TestARemovalThatMayHaveWorkedCausesNoWarning(t *testing.T) {
 		"the value was reset":       {was: "731", live: "0"},
 		"the value was the default": {was: "0", live: "0"},
 		"the deploy does not wait":  {"731", "731", func(_ *Kind[*store], r *provider.Request) { r.Wait = provider.WaitNone }},
-		"the update is a rollback":  {"731", "731", func(_ *Kind[*store], r *provider.Request) { r.Undoing = true }},
 	} {
 		if done, _ := removeUnheeded(t, c.was, c.live, c.adjust); done.Warning != "" {
 			t.Errorf("%s: the warning is %q, want none", name, done.Warning)

@@ -22,13 +22,15 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 		busy, shown time.Duration
 		change      func(*provider.Request)
 		fails       bool
+		unrestored  bool
 	}{
 		{name: "a change that shows at once"},
 		{name: "a change that shows late", shown: 4 * time.Minute},
 		{name: "a change that is dropped", shown: never, fails: true},
 		{name: "the patience starts when the service has ended its work", busy: 20 * time.Minute, shown: 24 * time.Minute},
 		{name: "no-wait leaves it pending", shown: never, change: func(r *provider.Request) { r.Wait = provider.WaitNone }},
-		{name: "a rollback leaves what can't be reverted", shown: never, change: func(r *provider.Request) { r.Undoing = true }},
+		{name: "a revert that shows late", shown: 4 * time.Minute, change: undoing},
+		{name: "a revert that is dropped", shown: never, change: undoing, unrestored: true},
 	} {
 		k := kind(ByName)
 		var b *bench
@@ -57,6 +59,29 @@ func TestAnUpdateIsReadBack(t *testing.T) {
 		p, err := b.runStep(b.p.Update, req)
 		if hasCode(err, CodeNotApplied) != c.fails || err != nil && !c.fails || c.shown < never && p.Observed["DelaySeconds"] != 2 {
 			t.Errorf("%s: it ends with %v and has read %v", c.name, err, p.Observed)
+		}
+		if (p.NotInForce != nil) != c.unrestored {
+			t.Errorf("%s: it reports %+v as unrestored", c.name, p.NotInForce)
+		}
+	}
+}
+
+func undoing(r *provider.Request) { r.Undoing = true }
+
+func TestARollbackReportsARemovedValueThatStaysUnlessAWSCannotRevertIt(t *testing.T) {
+	for _, irreversible := range []bool{false, true} {
+		done, _ := removeUnheeded(t, "731", "731", func(k *Kind[*store], r *provider.Request) {
+			r.Undoing = true
+			k.Facets[0].Put = func(_ context.Context, c *Call[*store]) error {
+				if irreversible {
+					c.Irreversible("DelaySeconds")
+				}
+				return nil
+			}
+		})
+
+		if (done.NotInForce == nil) != irreversible {
+			t.Errorf("with irreversible=%t, the rollback reports %+v", irreversible, done.NotInForce)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -138,8 +139,16 @@ func TestARollbackOfAnIntegrationLeavesItsContentHandling(t *testing.T) {
 		`{"ApiId":"a","IntegrationUri":"old"}`)
 	req.Former = map[string]any{"ContentHandlingStrategy": nil}
 	read := exchange{"GetIntegration", "", `{"contentHandlingStrategy":"CONVERT_TO_TEXT"}`}
+	update := exchange{"UpdateIntegration", `"integrationUri":"old" !contentHandlingStrategy`, "{}"}
 
-	runScript(t, req, "", read, exchange{"UpdateIntegration", `"integrationUri":"old" !contentHandlingStrategy`, "{}"}, read)
+	done, err := dialogue{}.play(t, req, append([]exchange{read, update}, slices.Repeat([]exchange{read}, 8)...)...)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if done.NotInForce == nil || !slices.Equal(done.NotInForce.Properties, []string{"ContentHandlingStrategy"}) {
+		t.Errorf("the rollback reports %+v, want ContentHandlingStrategy", done.NotInForce)
+	}
 }
 
 func TestARouteLosesARequestModel(t *testing.T) {

@@ -160,7 +160,8 @@ func TestARollbackRestoresTheSettingsThatCognitoWouldKeep(t *testing.T) {
 		client := exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c","AuthSessionValidity":10}}`}
 		req := rollingBack("AWS::Cognito::UserPoolClient", "p|c", `{"AuthSessionValidity":10}`, `{}`)
 		req.Former = map[string]any{"AuthSessionValidity": 3}
+		restored := exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c","AuthSessionValidity":3}}`}
 
-		runScript(t, req, "", client, exchange{"UpdateUserPoolClient", `"AuthSessionValidity":3`, "{}"}, client)
+		runScript(t, req, "", client, exchange{"UpdateUserPoolClient", `"AuthSessionValidity":3`, "{}"}, restored)
 	})
 }

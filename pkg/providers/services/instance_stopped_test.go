@@ -36,6 +36,15 @@ func TestAnotherTypeForAStoppedInstance(t *testing.T) {
 		req.Repeat = true
 		runScript(t, req, "", restart...)
 	})
+	t.Run("leaves it stopped in a retry and a rollback that know that it was", func(t *testing.T) {
+		for _, rollback := range []bool{false, true} {
+			req := request()
+			req.WasStopped = true
+			req.Undoing = rollback
+			req.Repeat = !rollback
+			runScript(t, req, "", before, modify, stopped, stopped)
+		}
+	})
 	t.Run("starts it in a rollback", func(t *testing.T) {
 		req := request()
 		req.Undoing = true

@@ -26,7 +26,9 @@ func TestAKeysPolicyChangesWhileItAllowsTheOtherCalls(t *testing.T) {
 	})
 	t.Run("a rollback puts it first", func(t *testing.T) {
 		writes := []exchange{{"PutKeyPolicy", "open", "{}"}, {"EnableKey", "", "{}"}}
-		runScript(t, rollingBack(kmsKeyType, "k", closed, open), "", append(writes, kmsUpdateEnds("GetKeyPolicy")...)...)
+		enabled := exchange{"DescribeKey", "", `{"KeyMetadata":{"KeyId":"k","Enabled":true}}`}
+		reads := []exchange{enabled, enabled, {"ListResourceTags", "", "{}"}, {"GetKeyPolicy", "", "{}"}}
+		runScript(t, rollingBack(kmsKeyType, "k", closed, open), "", append(writes, reads...)...)
 	})
 }
 

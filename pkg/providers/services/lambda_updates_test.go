@@ -98,7 +98,8 @@ func TestARollbackRestoresTheSettingsThatAMappingHad(t *testing.T) {
 	req := rollingBack(lambdaMapping, "m", `{"BatchSize":5,"Enabled":true}`, `{}`)
 	req.Former = sdktest.Object(`{"BatchSize":7,"Enabled":false}`)
 
-	runMappingUpdate(t, req, `"BatchSize":7 "Enabled":false`)
+	read := exchange{"GetEventSourceMapping", "", `{"State":"Disabled","BatchSize":7}`}
+	runScript(t, req, "", exchange{"UpdateEventSourceMapping", `"BatchSize":7 "Enabled":false`, "{}"}, read, read, exchange{"ListTags", "", "{}"})
 }
 
 func TestADisabledMappingReadsAsDisabledWhileLambdaChangesIt(t *testing.T) {

@@ -74,6 +74,10 @@ type Request struct {
 	//   - The key is the property's name, or the dotted path of a nested setting.
 	//   - The value is nil if the property was not set. There is no entry if its value was not read.
 	Former map[string]any
+	// Attempted is set when rolling back an update that has failed partway. It has that update's properties, where Previous has live values.
+	Attempted map[string]any
+	// WasStopped is true if the resource was stopped before this update began, or before the update that it rolls back.
+	WasStopped bool
 	// Revision numbers the updates of a resource whose value has versions in AWS. Next is the number of this one. Restored is the number
 	// that a rollback or a revert returns to, and nil in any other update.
 	Revision struct {
@@ -254,6 +258,8 @@ type Snapshot struct {
 	Unstable bool
 	// Failing is true if that change is not only slow: it has failed, or its tasks keep failing.
 	Failing bool
+	// Stopped is true for an instance that is stopped or stopping.
+	Stopped bool
 	// Code is the digest of a function's code, or "".
 	Code string
 	// Mark is the tag that names the operation which has created the resource. It is read only for a preview.

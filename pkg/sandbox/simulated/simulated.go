@@ -169,7 +169,7 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 		}
 		return provider.Progress{
 			Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties, Unstable: returnsEarly(req),
-			Warning: versionWarning(req),
+			NotInForce: unrestoredVersion(req),
 		}, nil
 	case "FAILED", "CANCEL_COMPLETE":
 		failure := &provider.Error{
@@ -231,12 +231,12 @@ func wrap(err error) error {
 	return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}
 }
 
-// versionWarning returns the warning for a rollback that the SDK provider would make by restoring an earlier version of a secret, or "".
-func versionWarning(req provider.Request) string {
+// unrestoredVersion returns the finding for a rollback that the SDK provider would make by restoring an earlier version of a secret, or nil.
+func unrestoredVersion(req provider.Request) *provider.NotInForce {
 	generator := resourcetype.Of(req.Type).GeneratedBy
 	hasValue := req.Properties[resourcetype.LiteralSecret] != nil || req.Properties[generator] != nil
 	if !req.Undoing || generator == "" || hasValue || req.Previous[resourcetype.LiteralSecret] == nil {
-		return ""
+		return nil
 	}
-	return "the secret keeps its current value, because the sandbox does not restore an earlier version"
+	return &provider.NotInForce{Reason: "the secret keeps its current value, because the sandbox does not restore an earlier version"}
 }

@@ -224,6 +224,11 @@ func (h Header) NotAllInForce() bool {
 	return h.Failure.HasCode(codes.NotInForce) || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.NotInForce })
 }
 
+// NotAllRestored reports whether a revert of the run or of its nested stacks has left a value of the failed deploy.
+func (h Header) NotAllRestored() bool {
+	return h.Failure.HasCode(codes.NotRestored) || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.NotRestored })
+}
+
 // Unstable is a resource that AWS was still deploying when its operation ended.
 type Unstable struct {
 	// Stack is the name of the resource's stack, which may be a nested one.

@@ -382,6 +382,10 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	if in.Attempted != nil && !in.Creates() {
 		req.Previous = in.Attempted
 	}
+	req.WasStopped = runstore.DecodeOverwritten(op.Overwritten).Stopped
+	if in.Restores != nil {
+		req.WasStopped = runstore.DecodeOverwritten(in.Restores.Overwritten).Stopped
+	}
 	if len(in.Former) > 0 {
 		if err := format.Unmarshal(in.Former, &req.Former); err != nil {
 			return req, nil, fmt.Errorf("reading the former values of %s: %w", op.LogicalID, err)

@@ -39,18 +39,25 @@ func (e Executor) keepOverwritten(ctx context.Context, o Invocation, c *provider
 	}
 	subject, now := c.observed(live)
 	values, absent := subject.ToRestore(c.write(), now)
-	if len(values)+len(absent) == 0 {
+	c.req.WasStopped = c.foundStopped(live)
+	if len(values)+len(absent) == 0 && !c.req.WasStopped {
 		return op, nil
 	}
 	// Most values of a property that is declared for the first time are defaults of AWS. The baseline has those, so they need no key.
 	stored := drift.Overlay(subject.Declared(), subject.WithFirstDeclared(c.write(), nil, nil))
 	kept := e.Sealing.SealOverwritten(ctx, c.req, stored, values)
 	kept.Absent = absent
+	kept.Stopped = c.req.WasStopped
 	var err error
 	if op.Overwritten, err = format.Marshal(kept); err != nil {
 		return op, fmt.Errorf("encoding the former values of %s: %w", op.LogicalID, err)
 	}
 	return e.putProgress(ctx, o, op)
+}
+
+// foundStopped reports whether the read before an update has found an instance that no earlier attempt or deploy can have stopped.
+func (c *providerCall) foundStopped(live *provider.Snapshot) bool {
+	return live != nil && live.Stopped && c.req.Attempt <= 1 && c.req.Unfinished == nil && len(c.before.UnsettledProperties) == 0
 }
 
 // observed returns the resource of an update and its live properties, both redacted. The drift that the update reverts is left out, because
@@ -66,9 +73,10 @@ func (c *providerCall) observed(live *provider.Snapshot) (drift.Subject, map[str
 	subject.Resource = &redacted
 	now := collections.Merge(redactor.Properties(live.Properties))
 
-	// A read redacts a whole property if it may echo an earlier secret. A redacted value is no evidence of drift.
+	// A read redacts a whole property if it may echo an earlier secret, and shows a reference wherever the new template has one. A redacted
+	// value is no evidence of drift.
 	jsonvalue.Walk(live.Properties, nil, func(path []string, leaf any) {
-		if was, recorded := jsonvalue.At(redacted.ObservedProperties, path); recorded && leaf == secret.Mask {
+		if was, recorded := jsonvalue.At(redacted.ObservedProperties, path); recorded && (leaf == secret.Mask || secret.HasReference(leaf)) {
 			now = jsonvalue.ReplaceIn(now, path, was)
 		}
 	})
@@ -154,12 +162,14 @@ func (e Executor) restoreLive(ctx context.Context, c *providerCall, op runlog.Op
 	}
 	c.input.Substituted = &runstore.Substitution{Properties: slices.Sorted(maps.Keys(values)), Entry: entry}
 	if len(lost) > 0 {
-		c.input.Substituted.Warning = "the rollback can't restore what was changed outside Slipway in " + strings.Join(lost, ", ") +
-			", so it has used the earlier template"
+		c.input.Unrestored = c.input.Unrestored.And(&provider.NotInForce{
+			Reason: "it can't restore what was changed outside Slipway in " + strings.Join(lost, ", ") + ", so it has used the earlier template",
+			Next:   "Put that change into the app if you still need it.",
+		})
 	}
 	if len(kept.Absent) > 0 {
-		c.input.Substituted.Warning = texts.JoinNonEmpty("; ", c.input.Substituted.Warning,
-			"AWS did not return "+strings.Join(kept.Absent, ", ")+" before the update, so the rollback has used the earlier template")
+		c.input.Substituted.Warning = "AWS did not return " + strings.Join(kept.Absent, ", ") +
+			" before the update, so the rollback has used the earlier template"
 	}
 	c.req.Properties = drift.Overlay(c.req.Properties, values)
 	c.provider = secrets.RedactorByPosition(entry).Guard(c.provider, values)

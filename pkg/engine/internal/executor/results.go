@@ -155,7 +155,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	if input.Secrets != nil {
 		op.Masked = input.Secrets.ForSidecar()
 	}
-	if input.RestoresByVersion() && p.Warning != "" { // The secret may have kept its new value, so the next deploy must write one.
+	if input.RestoresByVersion() && (p.Warning != "" || p.NotInForce != nil) { // The secret may have kept its new value, so the next deploy must write one.
 		op.Masked = maps.Clone(op.Masked)
 		delete(op.Masked, resourcetype.LiteralSecret)
 	}

@@ -196,6 +196,9 @@ func readUnsettled(ctx context.Context, p provider.Provider, req provider.Reques
 		return req, fmt.Errorf("reading %s before its update: %w", req.LogicalID, ctx.Err())
 	}
 
+	if req.Undoing {
+		req.Attempted = req.Previous
+	}
 	req.Previous = maps.Clone(req.Previous)
 	for _, name := range names {
 		now, reported := live.Properties[name]

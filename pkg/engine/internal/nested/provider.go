@@ -138,7 +138,7 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 		}
 	}
 	mustComplete := in.Operation.Action == plan.ActionDelete || h.Command == runlog.CommandRollback
-	if h.Result == runlog.ResultFailed || mustComplete && h.Result == runlog.ResultPartial {
+	if h.Result == runlog.ResultFailed || mustComplete && h.Result == runlog.ResultPartial && !h.Failure.HasCode(codes.NotRestored) {
 		return provider.Progress{}, p.failure(ctx, in, h)
 	}
 	if in.Operation.Action == plan.ActionDelete {
@@ -154,10 +154,16 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 	done.Attributes = Attributes(rec)
 	done.PolicyWritten = h.PolicyWritten
 	done.Recreated = h.Recreated
-	if h.NotAllInForce() { // The unsettled template makes the next deploy run the nested stack again.
-		done.NotInForce = &provider.NotInForce{Properties: []string{"TemplateURL"}, Reason: "the warnings of nested stack " + h.Stack.Name + " name them"}
+	if h.NotAllInForce() || h.NotAllRestored() {
+		done.NotInForce = NotInForce(h)
 	}
 	return done, nil
+}
+
+// NotInForce returns the finding for a nested stack whose run has left something undone. The unsettled template makes the next deploy run
+// the nested stack again.
+func NotInForce(h runlog.Header) *provider.NotInForce {
+	return &provider.NotInForce{Properties: []string{"TemplateURL"}, Reason: "the warnings of nested stack " + h.Stack.Name + " name the properties"}
 }
 
 // Attributes returns the outputs of a nested stack as the attributes that its parent reads.

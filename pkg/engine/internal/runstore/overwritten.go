@@ -24,6 +24,8 @@ type Overwritten struct {
 	Lost []string `json:"lost,omitempty"`
 	// Absent names the declared properties that the read before the update lacked. The rollback uses the earlier template for them.
 	Absent []string `json:"absent,omitempty"`
+	// Stopped is true if the resource was a stopped instance. Neither a retry nor the rollback starts it.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 // DecodeOverwritten returns the zero value if there is no document, or if it is damaged. The rollback then uses the earlier template.

@@ -105,6 +105,9 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := c.keepConsent(ctx, h, file, ws, result); err != nil {
 		return "", err
 	}
+	if err := c.reportUnrestored(ctx, h, file, ops, ws); err != nil {
+		return "", err
+	}
 	rolledBack := plan.Phase(h.Phase) == plan.PhaseRollback
 	switch {
 	case cut != nil && h.Command == runlog.CommandDeploy:

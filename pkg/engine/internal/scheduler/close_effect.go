@@ -18,13 +18,15 @@ import (
 
 // This file ends a deploy as PARTIAL, without a rollback, if it is known that something which the template declares is not in force.
 
-// reportNotInForce adds a warning to h for each operation that has succeeded without its whole effect. If the run has rolled back, only the
-// operations of the rollback count.
+// reportNotInForce adds a warning to h for each operation that has succeeded without its whole effect. It adds none if the run has rolled back.
 func reportNotInForce(h *runlog.Header, file planner.File, ops map[string]runlog.Op) {
-	rolledBack := h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
+	if h.Command == runlog.CommandRollback || plan.Phase(h.Phase) == plan.PhaseRollback {
+		return
+	}
+
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if op.NotInForce == nil || op.Status != runlog.OpSucceeded || (rolledBack && !plan.RoleOf(id).Undo) {
+		if op.NotInForce == nil || op.Status != runlog.OpSucceeded {
 			continue
 		}
 
@@ -58,10 +60,11 @@ func outdatedOutputs(stored map[string]any, set diff.OutputSet) []string {
 }
 
 // partialUnlessInForce returns PARTIAL in place of a deploy's success if h has a warning with the code NotInForce, whether the plan, an
-// operation or the close has added it. The first such warning becomes the run's failure.
+// operation or the close has added it. For a rollback, the code is NotRestored. The first such warning becomes the run's failure.
 func partialUnlessInForce(h *runlog.Header, result runlog.Result) runlog.Result {
-	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.NotInForce })
-	if i < 0 || result != runlog.ResultSucceeded || h.Command != runlog.CommandDeploy {
+	code, applies := map[runlog.Command]string{runlog.CommandDeploy: codes.NotInForce, runlog.CommandRollback: codes.NotRestored}[h.Command]
+	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == code })
+	if !applies || i < 0 || result != runlog.ResultSucceeded {
 		return result
 	}
 

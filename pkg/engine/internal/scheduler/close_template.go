@@ -12,7 +12,7 @@ import (
 // restoreTemplate makes the sidecar name the template that a complete rollback has returned to. Until then it names the template of the
 // failed deploy, so that a rollout notices a hotfix that is only half deployed.
 func (c Closer) restoreTemplate(ctx context.Context, h *runlog.Header, file planner.File, ws *workingstate.State) error {
-	if ws.Persisted == nil || ws.Generation == nil || ws.Unmatched {
+	if ws.Persisted == nil || ws.Generation == nil || ws.Unmatched || h.NotAllRestored() {
 		return nil
 	}
 	digest, err := c.formerTemplate(ctx, file)

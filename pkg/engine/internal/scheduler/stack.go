@@ -51,6 +51,9 @@ type StackTurn struct {
 	unfinished []string
 	// related has the result of relatedOrphans. It is computed on first use.
 	related []state.Orphan
+	// unrestored has the results of unrestoredIn for other runs, by run ID. unrestoredAbove has those for the stack's ancestors.
+	unrestored      map[string][]leftValue
+	unrestoredAbove []leftValue
 	// undos has the results of rollbackOf. It is computed on first use.
 	undos map[string][]string
 	// access has the result of accessWrites. It is computed on first use.

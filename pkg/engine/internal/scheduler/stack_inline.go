@@ -31,6 +31,9 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	if kept, err := s.keepIfNeeded(ctx, planned, current); kept || err != nil {
 		return kept, err
 	}
+	if kept, err := s.keepForUnrestored(ctx, planned, current); kept || err != nil {
+		return kept, err
+	}
 	if planned.Action == plan.ActionDelete {
 		if s.stillOwned(planned, current) {
 			return true, s.end(ctx, planned, codes.Unchanged, current, nil)

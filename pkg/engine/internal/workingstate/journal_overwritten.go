@@ -30,11 +30,12 @@ func mergeOverwritten(r plan.Replay, journal *state.Journal) error {
 			continue
 		}
 
-		var merged runstore.Overwritten
+		merged := runstore.Overwritten{Stopped: true}
 		var written []string
 		for _, u := range list {
 			found := runstore.DecodeOverwritten(u.overwritten)
 			merged.Add(found, written)
+			merged.Stopped = merged.Stopped && found.Stopped
 			written = slices.Concat(written, u.changed(), found.Properties())
 		}
 

@@ -86,6 +86,10 @@ const (
 // PARTIAL, and its failure has the same code.
 const NotInForce = "not_in_force"
 
+// NotRestored is the code of a warning that a revert has succeeded without restoring everything. The rollback is then incomplete. A
+// rollback by command ends as PARTIAL, and its failure has the same code.
+const NotRestored = "not_restored"
+
 // ValueMadeUp is the code of the warnings about values that the sandbox has made up.
 const ValueMadeUp = "value_made_up"
 

@@ -71,16 +71,6 @@ var exemptions = []exemption{
 		"The rollback can't see that both associations have one slot.",
 		[]string{`the requests are ["create" "delete"], want ["create" "create"]`},
 	},
-	{
-		"cognito-identitypool cognito-userpool dms-replicationinstance", onlySecrets, "rollback",
-		"The read before the update is redacted where the new template has a secret, so the rollback lacks the name that was generated.",
-		[]string{"[IdentityPoolName] is <nil>", "[UserPoolName] is <nil>", "[ReplicationInstanceIdentifier] is <nil>"},
-	},
-	{
-		"elbv2-listenercertificate iam-usertogroupaddition", onlySecrets, "rollback",
-		"That read is redacted by position, so the rollback restores a list of references in another order if an item has moved.",
-		[]string{"other properties: [Certificates ", "other properties: [Users "},
-	},
 }
 
 // exemptionOf returns the exemption of a step. Without one it returns the zero value, which explains nothing.

@@ -58,13 +58,22 @@ func authorizer() mapped.Kind {
 		Attributes: mapped.Templates{"AuthorizerId": "{.id}"},
 	}
 	const texts = "AuthType AuthorizerCredentials IdentitySource IdentityValidationExpression Name Type"
-	k := r.Kind(patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds AuthorizerUri ProviderARNs", func(p doc) (fs fields) {
+	update := patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds AuthorizerUri ProviderARNs", func(p doc) (fs fields) {
 		// API Gateway applies the operations in order, and rejects one that leaves a Cognito authorizer without a user pool. The pools are
 		// therefore added before the type changes (https://github.com/go-to-k/cdkd/blob/083234db/src/provisioning/providers/apigateway/authorizer.ts).
 		fs.members("/providerARNs", p["ProviderARNs"])
 		fs.scalars("", p, "AuthorizerUri=kept "+texts+" AuthorizerResultTtlInSeconds=300")
 		return fs
-	}))
+	})
+	put := update.Put
+	update.Put = func(ctx context.Context, c *call) error {
+		if c.Undoing && c.Text("Type") == "COGNITO_USER_POOLS" {
+			c.Irreversible("AuthorizerUri") // It can't be emptied, and an authorizer of this type does not use it.
+		}
+		return put(ctx, c)
+	}
+
+	k := r.Kind(update)
 	k.LookFirst = true // Check the name before the create, because the service has no specific error code for a name conflict.
 	return k
 }

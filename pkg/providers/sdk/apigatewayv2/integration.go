@@ -120,11 +120,6 @@ func integrationUpdate(c *call) apigatewayv2.UpdateIntegrationInput {
 }
 
 func putIntegration(ctx context.Context, c *call) error {
-	// Only a rollback gets here without the strategy, because a removal keeps it.
-	if c.Removed("ContentHandlingStrategy") {
-		c.Warn("the integration keeps its ContentHandlingStrategy, because API Gateway has no value that removes it")
-	}
-
 	properties := changed(c, integrationProperties)
 	properties["IntegrationType"] = c.Properties["IntegrationType"] // Always send the type, because the service validates the other fields against it.
 	if c.Removed("TimeoutInMillis") {

@@ -110,6 +110,7 @@ func apiKey() mapped.Kind {
 		// A key must stay valid for at least a day, so the renewal of a key that was about to expire can't be reverted
 		// (https://github.com/aws/aws-emulator-evaluation-suite/blob/4df2823b/behavioral/appsync/check_op_contract_update_api_key.py).
 		c.Warn("the API key keeps its new expiry, because AppSync no longer accepts the earlier one")
+		c.Irreversible("Expires")
 		c.Properties["Expires"] = c.Previous["Expires"]
 		return put(ctx, c)
 	}

@@ -130,9 +130,11 @@ func put(ctx context.Context, c *call) error {
 	// Storage can't shrink and the engine version can't be downgraded, so a rollback leaves both unchanged.
 	if size, _ := strconv.Atoi(c.Text("AllocatedStorage")); c.Undoing && size < int(live.AllocatedStorage) {
 		delete(values, "AllocatedStorage")
+		c.Irreversible("AllocatedStorage")
 	}
 	if c.Undoing {
 		delete(values, "EngineVersion")
+		c.Irreversible("EngineVersion")
 	}
 	if len(values) == 0 {
 		return nil

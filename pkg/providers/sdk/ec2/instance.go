@@ -208,7 +208,9 @@ func readInstance(ctx context.Context, c *call) (sdk.Live, error) {
 		}
 		more["CreditSpecification"] = sdk.Dig(sdk.Tree(out), "InstanceCreditSpecifications/0")
 	}
-	return instanceView.Of(c.Type, i, more), nil
+	live := instanceView.Of(c.Type, i, more)
+	live.Stopped = i.State.Name == types.InstanceStateNameStopped || i.State.Name == types.InstanceStateNameStopping
+	return live, nil
 }
 
 func instanceAttribute(ctx context.Context, c *call, property string) (any, error) {

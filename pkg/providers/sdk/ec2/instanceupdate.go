@@ -102,9 +102,10 @@ func putWhileStopped(ctx context.Context, c *call) error {
 		}
 	}
 
-	// A retry and a rollback don't know who has stopped the instance. They start it, because a wrong guess would otherwise cause an outage.
-	mayHaveStoppedIt := c.Noted(stopRequested) != "" || c.Repeat || c.Attempt > 1 || c.Undoing
-	if len(differing) > 0 && !mayHaveStoppedIt {
+	// A retry and a rollback know who has stopped the instance only from the read before the update. Without that read they start it,
+	// because a wrong guess would otherwise cause an outage.
+	isFirstTry := len(differing) > 0 && !c.Repeat && c.Attempt <= 1 && !c.Undoing
+	if c.Noted(stopRequested) == "" && (c.WasStopped || isFirstTry) {
 		c.Warn("the instance was stopped before this update, and it stays stopped")
 		return nil
 	}

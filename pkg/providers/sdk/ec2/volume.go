@@ -82,6 +82,7 @@ func putVolume(ctx context.Context, c *call) error {
 	values := c.Changes(volumeSettings...)
 	if c.Undoing {
 		delete(values, "Size") // A volume can't shrink, so a rollback keeps the current size.
+		c.Irreversible("Size")
 	}
 	maps.DeleteFunc(values, func(name string, v any) bool { return sdk.Text(live[name]) == sdk.Text(v) })
 	if len(values) == 0 {

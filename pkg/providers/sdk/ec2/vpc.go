@@ -58,6 +58,7 @@ func vpc() sdk.Kind[*ec2.Client] {
 func putTenancy(ctx context.Context, c *call) error {
 	if c.Undoing {
 		// In a rollback, leave the tenancy as it is. EC2 can't change a VPC back from the default tenancy.
+		c.Irreversible("InstanceTenancy")
 		return nil
 	}
 	if c.Text("InstanceTenancy") != string(types.TenancyDefault) {

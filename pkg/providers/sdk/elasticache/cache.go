@@ -126,9 +126,11 @@ func keepUpgrade(c *call, values map[string]any) {
 		return
 	}
 	delete(values, "EngineVersion")
+	c.Irreversible("EngineVersion")
 	upgraded, _, _ := strings.Cut(sdk.Text(c.Previous["EngineVersion"]), ".")
 	if former, _, _ := strings.Cut(c.Text("EngineVersion"), "."); former != upgraded {
 		delete(values, "CacheParameterGroupName")
+		c.Irreversible("CacheParameterGroupName")
 	}
 }
 

@@ -125,6 +125,7 @@ func put(ctx context.Context, c *call) error {
 	for _, name := range []string{"AdvancedSecurityOptions", "EncryptionAtRestOptions", "NodeToNodeEncryptionOptions"} {
 		if c.Undoing && sdk.Text(sdk.Dig(c.Previous[name], "Enabled")) == "true" && sdk.Text(sdk.Dig(values[name], "Enabled")) != "true" {
 			delete(values, name)
+			c.Irreversible(name)
 		}
 	}
 	if c.Removed("AccessPolicies") {

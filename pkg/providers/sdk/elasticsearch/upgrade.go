@@ -23,6 +23,7 @@ const (
 func upgrade(ctx context.Context, c *call) error {
 	const requested, idle = "upgrade", "idle"
 	if c.Undoing {
+		c.Irreversible("ElasticsearchVersion")
 		return nil
 	}
 	wait := sdk.ErrBusy

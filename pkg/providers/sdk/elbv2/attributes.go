@@ -33,7 +33,11 @@ func revertAttributes(c *call, property string, want map[string]string) {
 		}
 	}
 	// The number of secondary IP addresses per subnet can't be decreased, so a rollback leaves that attribute as it is.
-	delete(want, "secondary_ips.auto_assigned.per_subnet")
+	const secondaryIPs = "secondary_ips.auto_assigned.per_subnet"
+	if want[secondaryIPs] != sdk.TagsOf(c.Previous[property])[secondaryIPs] {
+		c.Irreversible(property)
+	}
+	delete(want, secondaryIPs)
 }
 
 // readAttributes copies attributes from a response into the live properties. It includes an attribute only if the template sets it or its

@@ -174,12 +174,17 @@ func put(ctx context.Context, c *call, name string) error {
 		value = lustreChanges(c)
 	}
 	if name == "FileSystemTypeVersion" && c.Undoing {
+		c.Irreversible(name)
 		return nil // Lustre can't be downgraded, so a rollback keeps the newer version.
 	}
 	// Storage can't shrink, so a rollback keeps the larger size.
 	size, _ := strconv.Atoi(c.Text("StorageCapacity"))
 	grown := name == "StorageCapacity" && c.Undoing && size < int(aws.ToInt32(system.StorageCapacity))
-	if value == nil || sdk.Text(value) == "{}" || grown || sdk.Covers(c.Type, name, live, value) {
+	if grown {
+		c.Irreversible(name)
+		return nil
+	}
+	if value == nil || sdk.Text(value) == "{}" || sdk.Covers(c.Type, name, live, value) {
 		return nil
 	}
 	c.Note(requested, "yes")

@@ -62,6 +62,7 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 	mayHaveGrown := c.Undoing || c.Has("MaxAllocatedStorage") || !c.Changed("AllocatedStorage")
 	if size, err := strconv.Atoi(sdk.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && mayHaveGrown {
 		values["AllocatedStorage"] = *storage
+		c.Irreversible("AllocatedStorage")
 	}
 	delete(values, "EnableCloudwatchLogsExports")
 	if add, drop := c.Members("EnableCloudwatchLogsExports", logs); len(add)+len(drop) > 0 {
@@ -78,6 +79,7 @@ func keepPassword(c *call, values map[string]any, managed bool) {
 	irreversible := c.Undoing && !c.Has("MasterUserPassword")
 	if sdk.Text(values["ManageMasterUserPassword"]) == "false" && (!managed || irreversible) {
 		delete(values, "ManageMasterUserPassword")
+		c.Irreversible("ManageMasterUserPassword")
 	}
 }
 

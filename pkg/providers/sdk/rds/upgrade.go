@@ -31,6 +31,7 @@ func upgrades(c *call, values map[string]any, live string, pending any) bool {
 		return true
 	case sdk.Tree(pending)["EngineVersion"] == nil:
 		delete(values, "EngineVersion")
+		c.Irreversible("EngineVersion")
 	}
 	return false
 }
@@ -43,6 +44,7 @@ func keepUpgradedGroups(c *call, values map[string]any, live string) {
 
 	rollback := resourcetype.Edit{Type: c.Type, Before: c.Previous, After: c.Properties}
 	for _, name := range rollback.UpgradedGroups(c.Text("Engine"), live) {
+		c.Irreversible(name)
 		delete(values, name)
 	}
 }

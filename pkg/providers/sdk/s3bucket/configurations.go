@@ -215,6 +215,7 @@ func putVersioning(ctx context.Context, c *call) error {
 	err := put((*s3.Client).PutBucketVersioning, "VersioningConfiguration")(ctx, c)
 	if c.Undoing && sdk.Says(err, "Object Lock configuration is present") {
 		c.Warn("the bucket's versioning stays enabled, because its Object Lock can't be turned off")
+		c.Irreversible("VersioningConfiguration")
 		return nil
 	}
 	return err
@@ -231,6 +232,9 @@ func putLock(ctx context.Context, c *call) error {
 		c.NotInForce(provider.NotInForce{
 			Properties: []string{"ObjectLockEnabled"}, Reason: "S3 can't turn Object Lock off", Next: "Set ObjectLockEnabled to true again.",
 		})
+	}
+	if c.Undoing {
+		c.Irreversible("ObjectLockEnabled")
 	}
 	if c.Text("ObjectLockEnabled") != "true" && c.Known("ObjectLockConfiguration") == nil {
 		return nil // There is no rule to remove, and every request would enable Object Lock.

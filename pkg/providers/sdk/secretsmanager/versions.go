@@ -85,11 +85,18 @@ func restoreVersion(ctx context.Context, c *call, stages map[string][]string) (s
 	case c.Has("SecretString") && !foreign:
 		return false, nil
 	case err != nil:
-		c.Warn("the secret keeps its new value, because secretsmanager:UpdateSecretVersionStage or secretsmanager:ListSecretVersionIds is denied")
+		c.NotInForce(keepsNewValue("secretsmanager:UpdateSecretVersionStage or secretsmanager:ListSecretVersionIds is denied"))
+	case replacedBy(c, current, stages[current]) != "":
+		c.NotInForce(keepsNewValue("Secrets Manager no longer has the earlier version"))
 	default:
 		c.Warn("the secret keeps its current version, because the reverted deploy is not known to have replaced another one with it")
 	}
 	return true, nil
+}
+
+// keepsNewValue names no property, because an unsettled GenerateSecretString would make the next deploy generate yet another value.
+func keepsNewValue(why string) provider.NotInForce {
+	return provider.NotInForce{Reason: "the secret keeps its new value, because " + why, Next: "Put the value that you want into the secret."}
 }
 
 // earlierVersion follows the undone updates back from the current version.

@@ -147,6 +147,7 @@ func putTopicAttributes(ctx context.Context, c *call) error {
 	}
 	if c.Undoing {
 		delete(now, "FifoThroughputScope") // A rollback leaves this attribute unchanged, because high throughput can't be turned off again.
+		c.Irreversible("FifoThroughputScope")
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		if was, ok := before[name]; ok && was == now[name] {

@@ -64,6 +64,7 @@ func putParameter(ctx context.Context, c *call) error {
 	}
 	if c.Undoing && sdk.Text(c.Previous["Tier"]) == string(types.ParameterTierAdvanced) {
 		c.Properties["Tier"] = c.Previous["Tier"] // An advanced parameter can't go back to the standard tier.
+		c.Irreversible("Tier")
 	}
 	in := ssm.PutParameterInput{Name: &c.PhysicalID, Overwrite: aws.Bool(true)}
 	if err := sdk.Into(c.Properties, &in, nil, settings...); err != nil {

@@ -98,7 +98,27 @@ func (l *lifecycleTest) changes(r createdResource) createdResource {
 		update("with nothing changed", all, all)
 		update("with everything as it was", all, l.c.Properties)
 	}
+	if len(names) > 0 {
+		update("before the rollback", l.c.Properties, all)
+		l.rollBack(r, all)
+		update("after the rollback", all, l.c.Properties) // The rollback has kept what AWS can't revert.
+	}
 	return r
+}
+
+// rollBack reverts an update, and checks that the provider reports nothing as unrestored.
+func (l *lifecycleTest) rollBack(r createdResource, failed map[string]any) {
+	l.Helper()
+	req := l.change(r, failed, l.c.Properties)
+	req.Undoing = true
+
+	p, err := l.runStep(l.p.Update, req)
+	if err != nil {
+		l.Fatalf("the rollback: %v", err)
+	}
+	if p.NotInForce != nil {
+		l.Errorf("the rollback is incomplete: %+v", *p.NotInForce)
+	}
 }
 
 func (l *lifecycleTest) removals(r createdResource) {
