@@ -197,6 +197,7 @@ func (s *Store) LoadJournal(ctx context.Context, stack, region string) (*Journal
 	}
 	j, err := DecodeJournal(obj.Body)
 	if err != nil {
+		err = atKey(err, s.JournalKey(stack, region), "If you don't need to roll back the failed deploy, you can delete the object instead.")
 		return nil, "", fmt.Errorf("reading the rollback journal of stack %s in %s: %w", stack, partition.Region(region), inStack(err, stack))
 	}
 	return j, obj.ETag, nil

@@ -171,9 +171,19 @@ func (s *Store) LoadSidecar(ctx context.Context, stack, region string) (*Sidecar
 	}
 	c, err := DecodeSidecar(obj.Body, stack)
 	if err != nil {
+		err = atKey(err, s.SidecarKey(stack, region), "If there is none, delete the object, and give the next deploy all of its parameters.")
 		return nil, "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, partition.Region(region), err)
 	}
 	return c, obj.ETag, nil
+}
+
+// SidecarETag returns the ETag of a stack's sidecar without decoding it, so that a damaged one can be deleted.
+func (s *Store) SidecarETag(ctx context.Context, stack, region string) (string, error) {
+	obj, err := s.Objects.Get(ctx, s.SidecarKey(stack, region))
+	if err != nil {
+		return "", fmt.Errorf("reading the sidecar of stack %s in %s: %w", stack, partition.Region(region), err)
+	}
+	return obj.ETag, nil
 }
 
 // DecodeSidecar reads the body of a stack's sidecar. The error is a *DamagedError or a *VersionError.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
@@ -42,4 +43,18 @@ func damagedFile(file, stack string, err error) error {
 		Severity: diag.Error, Code: "state_damaged", Stack: stack, Summary: "the " + file + " is damaged", Detail: err.Error(),
 		Next: "Restore its last good version from the bucket's version history, then run the command again.",
 	}}}
+}
+
+// atKey makes the error about a damaged file name its object. orElse says what to do if the object has no good version.
+func atKey(err error, key, orElse string) error {
+	damaged, ok := errors.AsType[*DamagedError](err)
+	if !ok {
+		return err
+	}
+
+	found := slices.Clone(damaged.Diagnostics)
+	for i := range found {
+		found[i].Next = "Restore the last good version of the object " + Printable(key) + " in the state bucket, and run the command again. " + orElse
+	}
+	return &DamagedError{Diagnostics: found}
 }

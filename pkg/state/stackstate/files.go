@@ -83,6 +83,11 @@ func (f Files) LoadSidecar(ctx context.Context) (*state.Sidecar, string, error) 
 	return f.store.LoadSidecar(ctx, f.Name, f.Region)
 }
 
+// SidecarETag returns the ETag of the sidecar, which may be damaged.
+func (f Files) SidecarETag(ctx context.Context) (string, error) {
+	return f.store.SidecarETag(ctx, f.Name, f.Region)
+}
+
 // LoadJournal returns the rollback journal and its ETag, or state.ErrNotFound.
 func (f Files) LoadJournal(ctx context.Context) (*state.Journal, string, error) {
 	return f.store.LoadJournal(ctx, f.Name, f.Region)

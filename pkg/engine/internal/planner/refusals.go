@@ -147,7 +147,7 @@ func (c *planning) refuseProtected(next string) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " is protected against termination", Next: next}}
 }
 
-// checkJournal refuses a deploy whose changes could not be appended to the rollback journal if it failed. A diff appends nothing.
+// checkJournal refuses a run whose close could not read the rollback journal, to append to it or to delete it. A diff does neither.
 func (c *planning) checkJournal(ctx context.Context) (diag.Diagnostics, error) {
 	_, _, err := c.States.Of(c.stack.State()).LoadJournal(ctx)
 	c.lacksJournal = state.IsNotFound(err)

@@ -32,7 +32,7 @@ var (
 		{code: "invalid_stack_name", in: deploy | outermost, ifValid: true, judge: pure((*planning).checkStackName)},
 		{code: "stale_plan", in: deploy | outermost, ifValid: true, lenient: true, judge: pure((*planning).checkAssetStorage)},
 		{code: "assets_not_moved", in: deploy | inDeployment | outermost, judge: pure((*planning).warnOfUnmovedAssets)},
-		{code: "journal_unreadable", in: deploy, ifValid: true, judge: (*planning).checkJournal},
+		{code: "journal_unreadable", in: deploy | destroy, ifValid: true, judge: (*planning).checkJournal},
 	}
 )
 

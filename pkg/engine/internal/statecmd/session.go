@@ -182,19 +182,24 @@ func (s *Session) StackEvenIfDamaged(ctx context.Context, ref addrs.StackRef) (*
 
 // Family returns a stack and all of its nested stacks that have state, parents first.
 func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
+	return familyOf(ctx, st, s.Stack)
+}
+
+// familyOf is Family with the function that opens a nested stack.
+func familyOf(ctx context.Context, st *Stack, open func(context.Context, addrs.StackRef) (*Stack, error)) ([]*Stack, error) {
 	family := []*Stack{st}
 	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
 		if !workingstate.IsNested(st.Working.Record.Resources[id]) {
 			continue
 		}
-		inner, err := s.Stack(ctx, st.NestedRef(id))
+		inner, err := open(ctx, st.NestedRef(id))
 		if err != nil {
 			return nil, err
 		}
-		if inner.Working.Persisted == nil {
+		if inner.RequireDeployed() != nil {
 			continue
 		}
-		more, err := s.Family(ctx, inner)
+		more, err := familyOf(ctx, inner, open)
 		if err != nil {
 			return nil, err
 		}

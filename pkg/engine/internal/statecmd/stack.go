@@ -32,13 +32,15 @@ type Stack struct {
 	Generation state.Generation
 	// Remove makes the next save delete the state and the files that belong to it.
 	Remove bool
-	// Damage is the reason why the state can't be read. If it is set, Working is empty.
+	// Damage is the reason why the state or the sidecar can't be read. Working lacks what the damaged file has.
 	Damage error
 	// Schemas has the schemas that the task has read from the registry of the stack's account.
 	Schemas schema.Registered
 
 	session *Session
 	events  []runlog.Event
+	// sidecarDamage is set with Damage if the sidecar is damaged. Such a stack can be removed, but not saved.
+	sidecarDamage error
 }
 
 // Files returns the stack's files in the state bucket.
@@ -84,9 +86,14 @@ func (st *Stack) loadOwn(ctx context.Context) error {
 func (st *Stack) load(ctx context.Context) error {
 	l, err := workingstate.Load(ctx, st.Files())
 	st.Damage = nil
+	st.sidecarDamage = nil
 	if state.IsDamaged(err) {
 		st.Damage = err
 		l, err = workingstate.Blank(ctx, st.Files())
+	}
+	if state.IsDamaged(err) { // Blank reads only the sidecar.
+		st.sidecarDamage = err
+		l, err = workingstate.WithoutSidecar(ctx, st.Files())
 	}
 	if err != nil {
 		return err

@@ -29,6 +29,9 @@ func Push(ctx context.Context, s *Session) error {
 	if err != nil {
 		return err
 	}
+	if st.sidecarDamage != nil {
+		return st.sidecarDamage
+	}
 	rec, err := state.Decode(in.Record)
 	if err != nil {
 		return diag.From(err).InStack(st.Name)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -48,6 +49,11 @@ func (r *removal) stack(ctx context.Context, st *Stack) error {
 			parent := addrs.StackRef{Account: st.Account, Region: st.Region, Name: st.Name[:i]}
 			return st.Refusal("stack_is_nested", "", "stack "+st.Name+" is a resource of another one",
 				"Run "+addrs.RemoveCommand(parent, st.Name[i+1:])+", or pass --force.")
+		}
+		if st.sidecarDamage != nil {
+			refusal := diag.From(st.sidecarDamage)
+			refusal[0].Next += " To remove the state anyway, pass --force."
+			return refusal
 		}
 		if st.Damage != nil {
 			return st.Refusal("state_damaged", "", "the state is damaged, so its resources can't be shown",
@@ -109,7 +115,11 @@ func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error 
 
 // family removes the state of a stack and of its nested stacks, and lists every resource that is no longer tracked afterwards.
 func (r *removal) family(ctx context.Context, outer *Stack) error {
-	family, err := r.Family(ctx, outer)
+	open := r.Stack
+	if r.Request.Options.Force {
+		open = r.StackEvenIfDamaged
+	}
+	family, err := familyOf(ctx, outer, open)
 	if err != nil {
 		return err
 	}

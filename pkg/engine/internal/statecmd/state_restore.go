@@ -35,6 +35,9 @@ func Restore(ctx context.Context, s *Session) error {
 	if err != nil {
 		return err
 	}
+	if st.sidecarDamage != nil {
+		return st.sidecarDamage
+	}
 	r := &restoration{Session: s, stack: st}
 	if err := r.load(ctx, in.Version); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -23,6 +24,25 @@ func Blank(ctx context.Context, files stackstate.Files) (*State, error) {
 	ws.Cleanup = ws.Sidecar.Cleanup
 	ws.Inherit(files.Account)
 	return ws, nil
+}
+
+// WithoutSidecar returns the working state of a stack whose sidecar is damaged. It is only for listing and removing the stack's state,
+// because a save would lose what the sidecar has. It has no resources if the state is damaged too.
+func WithoutSidecar(ctx context.Context, files stackstate.Files) (*State, error) {
+	rec, etag, err := files.Load(ctx)
+	if state.IsDamaged(err) || state.IsNotFound(err) {
+		etag, err = files.ETag(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	ws := &State{
+		Persisted: rec, Record: CopyRecord(rec, files.StackRef), StateETag: etag, Masked: map[string]string{},
+		Sidecar: &state.Sidecar{StackName: files.Name, Region: files.Region},
+	}
+	ws.SidecarETag, err = files.SidecarETag(ctx)
+	return ws, err
 }
 
 // Rename moves a resource to an unused logical ID. It also updates the dependencies on the resource, and the digests of its secrets.
