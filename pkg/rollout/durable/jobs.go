@@ -10,9 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -273,6 +275,9 @@ func cause(h runlog.Header) string {
 // must edit the flow to follow it.
 func (e *Engine) adviceFor(w Work, h runlog.Header) (advice string, changesFlow bool) {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
+	if i >= 0 && h.Diagnostics[i].Code == codes.RollbackPending {
+		return e.rollBackFirst(w, h.Diagnostics[i]), false
+	}
 	if i < 0 || w.Returning {
 		return "", false
 	}
@@ -285,4 +290,16 @@ func (e *Engine) adviceFor(w Work, h runlog.Header) (advice string, changesFlow 
 		return ". " + advice, false
 	}
 	return "", false
+}
+
+// rollBackFirst returns the advice for moves that a stack's rollback journal has prevented. The run's own advice also offers another deploy,
+// which a rollout can't make before its moves.
+func (e *Engine) rollBackFirst(w Work, refusal diag.Diagnostic) string {
+	stacks := slices.DeleteFunc(stackRefsOf(w.Targets), func(s addrs.StackRef) bool { return s.Name != state.OutermostStack(refusal.Stack) })
+	if len(stacks) == 0 {
+		return ""
+	}
+
+	advice := "First run `slipway rollback " + addrs.InCommand(stacks...) + "`."
+	return ". " + inPlace(advice, stacks, e.rolesToAdvise(w.Targets), e.Runs.Plane)
 }
