@@ -118,6 +118,10 @@ func (f File) CheckFresh(now []plan.StackView) error {
 	others := map[int][]string{}
 	names := plan.StackSet(f.Plan)
 	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
+	if len(found) == 0 {
+		return f.checkValues(now)
+	}
+
 	for i, d := range found {
 		if i > 0 && (d.Kind == plancheck.DroppedStack || d.Stack == found[i-1].Stack) {
 			continue
