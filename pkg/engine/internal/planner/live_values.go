@@ -49,6 +49,8 @@ type liveUpdate struct {
 	seen observer.Observation
 	// attempted has the values that a failed update may have written, if this update rolls it back.
 	attempted map[string]any
+	// ofOtherRun has the properties that another run has changed since the plan's state was read.
+	ofOtherRun []string
 }
 
 // liveUpdates returns the updates of some stacks and their nested stacks that may overwrite something.
@@ -139,6 +141,7 @@ func (d *deployment) judgeLive(ctx context.Context) error {
 		if !d.req.Options.SkipLiveReads {
 			d.readUpdated(ctx, d.req.RunID, unread)
 		}
+		d.noteOtherRuns(ctx, updates)
 		d.updates = updates
 		if err := d.showLive(ctx, updates, d.references); err != nil {
 			return err
@@ -262,7 +265,9 @@ func (u *liveUpdate) overwrite() (_ diff.Overwrite, found bool) {
 	s := u.seen.Subject
 	reverted := u.plan.View.Changes[u.change].Reverted
 	outside := s.Overwritten(u.write, u.seen.Live)
-	maps.DeleteFunc(outside, u.isAttempted)
+	maps.DeleteFunc(outside, func(name string, live any) bool {
+		return u.isAttempted(name, live) || slices.Contains(u.ofOtherRun, name)
+	})
 	live := maps.Clone(outside)
 	sent := map[string]any{}
 	toRevert := s.WithoutIgnoredChanges(u.seen.Live)
