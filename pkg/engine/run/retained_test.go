@@ -3,7 +3,10 @@ package run_test
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
@@ -58,4 +61,51 @@ func TestARevertThatDiesBeforeItsFirstDecisionReleasesTheLockForImports(t *testi
 	m.stop()
 	w.settle(w.engine, m.runID)
 	equal(t, false, importsLocked(w), "after the recovery, the lock for imports is held: %t")
+}
+
+func TestARevertSendsWhatAWSDoesNotReturnOfARetainedResource(t *testing.T) {
+	bucket := func(acl string) object {
+		return resources(object{"A": topic(object{}), "Logs": object{
+			"Type": "AWS::S3::Bucket", "DeletionPolicy": "Retain", "Properties": object{"BucketName": "logs", "AccessControl": acl},
+		}})
+	}
+	w := newWorld(t)
+	w.strays = true
+	w.succeeded(w.deploy(bucket("Private")))
+	entry := *w.record("App").Resources["Logs"]
+	entry.ObservedProperties = map[string]any{"BucketName": "logs"}
+	spec := &restore.Spec{Revert: true, Stacks: map[string]restore.Stack{}}
+	spec.Retain("App", "Logs", &entry)
+	w.succeeded(w.deploy(bucket("LogDeliveryWrite")))
+	w.succeeded(w.deploy(resources(object{"A": topic(object{})})))
+
+	w.succeeded(w.finish(w.submit(order{template: bucket("Private"), change: func(req *request.Request) { req.Stacks[0].Restore = spec }})))
+
+	same[any](w, "the bucket's ACL", "Private", w.cloud.live[entry.PhysicalID].Properties["AccessControl"])
+}
+
+func TestARevertDoesNotReleaseTheStoreThatItUsesAgain(t *testing.T) {
+	w := newWorld(t)
+	w.strays = true
+	w.succeeded(w.deploy(storeAt("one")))
+	original := w.storeOf("App")
+	version := restore.Take(w.record("App"), nil)
+	spec := &restore.Spec{Revert: true, Stacks: map[string]restore.Stack{"App": {Version: &version}}}
+	w.failed(w.deploy(failingStoreAt("two"), noRollback))
+	replacement := w.storeOf("App")
+
+	h := w.succeeded(w.finish(w.submit(order{template: storeAt("one"), change: func(req *request.Request) { req.Stacks[0].Restore = spec }})), awaits(0))
+
+	var file planner.File
+	if err := runstore.Get(t.Context(), w.objects, runstore.PlanKey(h.RunID), &file); err != nil {
+		t.Fatal(err)
+	}
+	var released []string
+	for _, op := range file.Plan.Operations {
+		if op.Action == plan.ActionForget {
+			released = append(released, op.PhysicalID)
+		}
+	}
+	same(w, "the released stores", []string{replacement}, released)
+	same(w, "the store", original, w.storeOf("App"))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
+	"github.com/slipway-cdk/slipway/pkg/state/resend"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -85,7 +86,12 @@ func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error
 				continue
 			}
 			c.checkUndeclared(id, r, live.Properties)
-			r = workingstate.Refreshed(r, live.Properties)
+			var unread []string
+			if r == part.Retained[id] { // A later deploy may have changed the resource before it left the state.
+				t, _ := c.facts.Types.Lookup(r.ResourceType)
+				unread = resend.Unread(t, r, live.Properties)
+			}
+			r = workingstate.Refreshed(r, live.Properties, unread)
 		}
 		c.reusable.Entries[id] = r
 	}

@@ -21,8 +21,7 @@ type Reusable struct {
 func (a *OrphanAdoption) require(ws *State, id string, r *state.Resource) {
 	decision := ws.decideReuse(state.Orphan{LogicalID: id, Resource: r})
 	decision.Resource = r
-	pending := slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return old.Resource == r })
-	if decision.Displaces == "" && !pending {
+	if decision.Displaces == "" && ws.listed(id, r.PhysicalID) == nil {
 		decision.Action = orphanAdopt
 	}
 	a.adopted[id] = r
@@ -47,10 +46,10 @@ func (ws *State) track(f OrphanDecision) {
 }
 
 // Refreshed returns an old state entry in which the properties are unsettled that have changed in AWS since. A deploy then sends them
-// again. live are the properties that a read has returned.
-func Refreshed(entry *state.Resource, live map[string]any) *state.Resource {
+// again. live are the properties that a read has returned, and unread names those that count as changed because it lacks them.
+func Refreshed(entry *state.Resource, live map[string]any, unread []string) *state.Resource {
 	fresh := *entry
-	fresh.UnsettledProperties = slices.Clone(entry.UnsettledProperties)
+	fresh.UnsettledProperties = slices.Concat(entry.UnsettledProperties, unread)
 	for name, was := range entry.ObservedProperties {
 		_, declared := entry.Properties[name]
 		if now, reported := live[name]; declared && reported && !reflect.DeepEqual(was, now) {

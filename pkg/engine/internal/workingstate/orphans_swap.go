@@ -1,6 +1,7 @@
 package workingstate
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -65,7 +66,7 @@ func staysRetained(displaced, earlier *state.Resource) bool {
 
 // Pending returns the resources that await deletion once the swaps are made, and those of them that were in use until now.
 func (a *OrphanAdoption) Pending(ws *State) (all, displaced []state.OldHalf) {
-	all = slices.DeleteFunc(slices.Clone(ws.Cleanup), func(old state.OldHalf) bool { return a.adopted[old.LogicalID] == old.Resource })
+	all = slices.DeleteFunc(slices.Clone(ws.Cleanup), func(old state.OldHalf) bool { return physical.SameID(a.adopted[old.LogicalID], old.Resource) })
 	for _, f := range a.Decisions {
 		if current := ws.Record.Resources[f.LogicalID]; f.Action == orphanSwap && current != nil {
 			displaced = append(displaced, state.OldHalf{LogicalID: f.LogicalID, Resource: current, Retained: staysRetained(current, a.adopted[f.LogicalID])})
@@ -91,7 +92,7 @@ func swap(ws *State, f OrphanDecision) {
 			ws.keepReplacedSecrets(f.LogicalID, current)
 		}
 		ws.Record.Orphans = slices.DeleteFunc(slices.Clone(ws.Record.Orphans), f.matches)
-		ws.Record.Resources[f.LogicalID] = o.Resource
+		ws.Record.Resources[f.LogicalID] = cmp.Or(f.Resource, o.Resource) // The plan may have unsettled some properties.
 		ws.Changed = true
 		ws.restoreReplacedSecrets(f.LogicalID, o.Resource)
 	}
