@@ -113,7 +113,7 @@ func (p project) prepareFor(command string) {
 		case command == "rollback":
 			b := rec.Resources["B"]
 			_, err = testwriter.Of(p, files).ReplaceJournal(p.Context(), &state.Journal{StackName: files.Name, Region: files.Region, Segments: []state.Segment{{
-				Timestamp: 1, Reason: state.ReasonNoRollback,
+				Timestamp: 4102444800000, Reason: state.ReasonNoRollback, // It follows the successful deploy.
 				Operations: []state.CompletedOperation{{LogicalID: "B", ChangeType: state.ChangeCreate, ResourceType: b.ResourceType, PhysicalID: b.PhysicalID}},
 			}}}, "")
 		}

@@ -69,7 +69,7 @@ func (r *replay) planChange(c *journalOp) {
 	switch {
 	case c.planned:
 	case !r.ignores(c) && isBehind(c, current):
-		r.entry(c.segment, c.op.LogicalID, c.op.ResourceType, c.failed != nil, EntryReverted, reasonOriginal)
+		r.removeDisplaced(c.segment, c.op, c.failed != nil)
 	case deletes && nestedStack(current) && before.op.ChangeType == state.ChangeCreate:
 		r.merge(updates, current)
 		r.includeCreate(before)

@@ -184,7 +184,7 @@ type ConsentedDelete struct {
 	Removed bool `json:"removed,omitempty"`
 }
 
-// RefusedDelete names a resource that was in use when a run tried to delete it.
+// RefusedDelete names a resource that was in use when a run tried to delete it, or an old resource that a rollback could not delete.
 type RefusedDelete struct {
 	LogicalID  string `json:"logicalId"`
 	Type       string `json:"type"`

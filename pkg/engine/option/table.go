@@ -239,7 +239,7 @@ var Table = []Option{
 	{
 		Key: "force", Guard: "force",
 		Flags: []Flag{
-			{Name: "force", Commands: only("rollback"), Usage: "skip changes that can't be reverted because a previous secret value is not stored"},
+			{Name: "force", Commands: only("rollback"), Usage: "skip changes whose previous secret value is not stored, and accept a journal that seems outdated"},
 			{Name: "force", Commands: only("state push"), Usage: "push the file even if it is outdated, has unknown fields or removes an export that is in use"},
 			{Name: "force", Commands: only("state restore"), Usage: "restore even after a failed deploy, from an earlier stack of this name, or without an export that is in use"},
 			{Name: "force", Commands: only("state rm"), Usage: "remove state even if it is damaged, protected, left by a failed deploy, or its exports are in use"},

@@ -254,8 +254,9 @@ func TestAnOrphanIsLeftInAWS(t *testing.T) {
 	}
 }
 
+// segmentOf returns the segment of a deploy that has failed after all others of the test.
 func segmentOf(operations string) string {
-	return `{"runId":"r","timestamp":1,"reason":"no-rollback-failure","initialDeploy":false,"operations":[` + operations + `]}`
+	return `{"runId":"r","timestamp":4102444800000,"reason":"no-rollback-failure","initialDeploy":false,"operations":[` + operations + `]}`
 }
 
 func TestADeletionIsNotReverted(t *testing.T) {

@@ -114,7 +114,9 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 		return Settled{}, err
 	}
 	if file.Replay != nil {
-		if _, err := e.journal().Pop(ctx, w.Files, l, file.Replay, ops); err != nil {
+		closer := e.closer()
+		closer.StateWriter = w
+		if err := closer.FinishInterruptedReplay(ctx, &h, file, ops, l); err != nil {
 			return Settled{}, err
 		}
 	}

@@ -40,53 +40,6 @@ func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request
 	return c.leaveGroup(ctx, *h, file.Group.Leaves)
 }
 
-// finishReplay removes the reverted operations from the rollback journal. If they were those of the stack's first deploy and the stack is
-// now empty, it deletes the state too.
-func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State, result runlog.Result) (runlog.Result, error) {
-	if len(file.Plan.Irreversible) > 0 && result == runlog.ResultSucceeded {
-		result = runlog.ResultPartial
-		if file.Of == "" { // The segments leave the journal, so no later rollback would revert their reuses.
-			if err := c.completeRollback(ctx, h, file, file.Reverted, ws); err != nil {
-				return result, err
-			}
-		}
-	}
-	if result == runlog.ResultSucceeded {
-		if err := c.completeRollback(ctx, h, file, file.Reverted, ws, file.RevertedRuns(h.RunID)...); err != nil {
-			return result, err
-		}
-		if err := c.restorePublished(ctx, h, req, file, ws); err != nil {
-			return result, err
-		}
-		if err := c.restoreTemplate(ctx, h, file, ws); err != nil {
-			return result, err
-		}
-		if err := c.restoreIgnoredTags(ctx, h, req, file, ws); err != nil {
-			return result, err
-		}
-	}
-	left, err := c.Journal.Pop(ctx, c.Files, ws, file.Replay, ops)
-	h.SidecarETag = ws.SidecarETag
-	if err != nil || left > 0 || !file.Replay.Initial || ws.HasResources() {
-		return result, err
-	}
-	switch {
-	case nested.RevertsSeveral(req): // The parent lists the stack until its own delete, which destroys what is left.
-		return result, nil
-	case req.Stacks[0].Passed != nil:
-		err = c.finishRevertedCreate(ctx, h, ws)
-	case ws.Empty() && !ws.Group.HasLeftovers():
-		err = c.deleteStackFiles(ctx, h, ws)
-	default:
-		return result, nil
-	}
-	if err != nil {
-		return result, err
-	}
-	c.indexExports(ctx, h, req, nil)
-	return result, nil
-}
-
 // finishEmptyStack deletes the files of a stack that has no resources. If the stack has orphans, it keeps a state that lists them.
 func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
 	if ws.Empty() {

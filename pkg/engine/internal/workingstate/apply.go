@@ -43,6 +43,10 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 		ws.Urgent = ws.Urgent || ws.Changed || ws.CleanupChanged
 		ws.Changed, ws.CleanupChanged = ws.Changed || changed, ws.CleanupChanged || cleanup
 		return err
+	case rollbackLeavesOld(op):
+		before, err := DecodeResource(op.Before)
+		ws.noteRefusedDelete(op, before)
+		return err
 	case op.Status != runlog.OpSucceeded || op.Kind != string(plan.KindResource):
 		return nil
 	}
@@ -53,6 +57,9 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	switch {
 	case plan.RoleOf(op.OpID).Old:
 		ws.dropCleanupOf(op.LogicalID, before)
+		if retains := plan.RoleOf(op.OpID).Undo && op.Action == string(plan.ActionForget); retains && before != nil && !again {
+			ws.AddOrphan(op.LogicalID, before, op.FinishedAt)
+		}
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		return ws.applyDelete(op, planned, before, ops[planned.Undoes], again, foreign)
 	default:

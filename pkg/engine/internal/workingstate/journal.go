@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -162,14 +163,14 @@ func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, befo
 }
 
 // AppendInterrupted adds the segment of an interrupted deploy. It lists only the completed operations, and is not written if there are
-// none.
+// none, unless the deploy has reused a resource.
 func (j Journal) AppendInterrupted(ctx context.Context, files stackstate.Writer, ws *State, of plan.Plan, initial bool, ops map[string]runlog.Op) error {
 	seg, err := j.Segment(ctx, files.Run, of, initial, ops, state.ReasonInterrupted)
 	if err != nil {
 		return err
 	}
 	seg.FailedOperations = nil
-	if len(seg.Operations) == 0 {
+	if len(seg.Operations) == 0 && ws.reuses()[seriesOf(seg.RunID)] == nil {
 		return nil
 	}
 	return j.Append(ctx, files, ws.InSeries(seg))
@@ -205,6 +206,18 @@ func (j Journal) Pop(ctx context.Context, files stackstate.Writer, ws *State, r 
 		}
 	}
 	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of stack %s: %w", files.Name, state.ErrModified)
+}
+
+// LeavingRuns returns the runs whose segments Pop would remove.
+func LeavingRuns(ctx context.Context, files stackstate.Files, r *plan.Replay, ops map[string]runlog.Op) ([]string, error) {
+	journal, _, err := files.LoadJournal(ctx)
+	if state.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return collections.Map(revertedSegments(journal, r, ops), func(id plan.SegmentID) string { return id.RunID }), nil
 }
 
 // revertedSegments returns the segments that may leave the journal. They leave newest first, because the next rollback takes its target

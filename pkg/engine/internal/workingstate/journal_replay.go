@@ -38,6 +38,11 @@ func (j Journal) Replay(
 	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
 		return replay, "", diags, nil
 	}
+	if !o.Force && s.Name == state.OutermostStack(s.Name) {
+		if diags, err = ws.refuseLateSegments(ctx, j.States.Of(s), journal); err != nil || diags.HasErrors() {
+			return replay, "", diags, err
+		}
+	}
 	dropFailedTakeovers(journal)
 	ws.dropDisplacedReuses(journal)
 	lives, err := j.existingOldResources(ctx, s.StackRef, journal, ws)
@@ -49,11 +54,20 @@ func (j Journal) Replay(
 		return replay, "", nil, err
 	}
 	replay = plan.BuildReplay(plan.ReplayInput{
-		Journal: journal, Record: ws.Persisted, Leftovers: ws.Leftovers(), Lives: lives, Secrets: secrets,
+		Journal: journal, Record: ws.Persisted, Leftovers: ws.leftoversForReplay(), Reused: ws.reusedIn(journal), Lives: lives, Secrets: secrets,
 		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
 	ws.markRevertedFailures(replay, journal)
 	return replay, etag, replayWarnings(replay), mergeOverwritten(replay, journal)
+}
+
+// leftoversForReplay is Leftovers, and marks the stores that only wait for their release.
+func (ws *State) leftoversForReplay() []plan.Leftover {
+	list := ws.Leftovers()
+	for i, old := range ws.Cleanup {
+		list[i].Retain = old.Retained
+	}
+	return list
 }
 
 // unknownOrphans rejects each logical ID of --orphan that is not in the journal.

@@ -151,6 +151,30 @@ func (ws *State) dropDisplacedReuses(journal *state.Journal) {
 	}
 }
 
+// reusedIn returns the physical IDs of the resources that a journal's deploys have reused, by logical ID.
+func (ws *State) reusedIn(journal *state.Journal) map[string][]string {
+	known := ws.reuses()
+	reused := map[string][]string{}
+	for _, seg := range journal.Segments {
+		for _, f := range known[seriesOf(seg.RunID)] {
+			reused[f.LogicalID] = append(reused[f.LogicalID], f.PhysicalID)
+		}
+	}
+	return reused
+}
+
+// ReusesOf returns those of a rollback's decisions that revert a reuse of one of the runs.
+func (ws *State) ReusesOf(runIDs []string, decisions []OrphanDecision) []OrphanDecision {
+	known := ws.reuses()
+	reused := map[string]bool{}
+	for _, runID := range runIDs {
+		for _, f := range known[seriesOf(runID)] {
+			reused[f.LogicalID] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(decisions), func(f OrphanDecision) bool { return !reused[f.LogicalID] })
+}
+
 // RevertedReuses returns the reuses that a replay has to revert after its operations. Several reuses of a logical ID become one, which has
 // displaced the resource from before the oldest. If an even older segment has an entry for the logical ID, that entry decides.
 func (ws *State) RevertedReuses(replay plan.Replay) (reverted []OrphanDecision) {
@@ -168,12 +192,14 @@ func (ws *State) RevertedReuses(replay plan.Replay) (reverted []OrphanDecision) 
 
 	after := collections.Merge(ws.Record.Resources, Restored(replay))
 	for _, id := range slices.Sorted(maps.Keys(byID)) {
-		decidedByEntry := slices.ContainsFunc(replay.Entries, func(e plan.Entry) bool {
-			return e.LogicalID == id && ((e.Segment < oldest[id] && !e.Failed) || e.Fate == plan.EntryLeft)
-		})
+		isLeft := slices.ContainsFunc(replay.Entries, func(e plan.Entry) bool { return e.LogicalID == id && e.Fate == plan.EntryLeft })
 		target := byID[id][0].Displaces
+		if slices.ContainsFunc(replay.Entries, func(e plan.Entry) bool { return e.LogicalID == id && e.Segment < oldest[id] && !e.Failed }) {
+			target = replay.Originals[id]
+		}
+
 		inUse := slices.IndexFunc(byID[id], func(f OrphanDecision) bool { return f.is(after[id]) })
-		if decidedByEntry || inUse < 0 || after[id].PhysicalID == target || ws.listed(id, target) == nil {
+		if isLeft || inUse < 0 || after[id].PhysicalID == target || ws.listed(id, target) == nil {
 			continue
 		}
 

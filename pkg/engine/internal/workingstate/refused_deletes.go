@@ -17,7 +17,7 @@ func (ws *State) DeleteIsExhausted(logicalID string, r *state.Resource) bool {
 	return slices.ContainsFunc(ws.refusedDeletes(), func(d state.RefusedDelete) bool { return d.Exhausted && d.Names(logicalID, r) })
 }
 
-// CleanupWasRefused reports whether a run has tried to delete a resource of the cleanup list, and has found it in use.
+// CleanupWasRefused reports whether a run has tried to delete a resource of the cleanup list, and has found it in use or has given up.
 func (ws *State) CleanupWasRefused(logicalID string, r *state.Resource) bool {
 	return slices.ContainsFunc(ws.refusedDeletes(), func(d state.RefusedDelete) bool { return d.Old && d.Names(logicalID, r) })
 }
@@ -27,15 +27,16 @@ func (ws *State) ForgetRefusedDeletes(inTemplate func(logicalID string) bool) {
 	ws.dropRefusedDeletes(func(d state.RefusedDelete) bool { return !d.Old && inTemplate(d.LogicalID) })
 }
 
-// noteRefusedDelete records a failed attempt to delete r, if it was in use. It is idempotent.
+// noteRefusedDelete records a failed attempt to delete r, if it was in use or if a rollback has given it up. It is idempotent.
 func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
-	if !retry.InUse(op) || r == nil {
+	inUse := retry.InUse(op)
+	if r == nil || (!inUse && !rollbackLeavesOld(op)) {
 		return
 	}
 
 	refused := state.RefusedDelete{
 		LogicalID: op.LogicalID, Type: r.ResourceType, PhysicalID: r.PhysicalID, Old: plan.RoleOf(op.OpID).Old,
-		Exhausted: !retry.Due(op) || ws.DeleteIsExhausted(op.LogicalID, r),
+		Exhausted: (inUse && !retry.Due(op)) || ws.DeleteIsExhausted(op.LogicalID, r),
 	}
 	list := ws.refusedDeletes()
 	if (!refused.Old && !refused.Exhausted) || slices.Contains(list, refused) {
@@ -44,6 +45,15 @@ func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
 
 	list = slices.DeleteFunc(list, func(d state.RefusedDelete) bool { return d.Names(op.LogicalID, r) })
 	ws.setRefusedDeletes(append(list, refused))
+}
+
+// rollbackLeavesOld reports whether a rollback has failed for good to delete a resource of the cleanup list. The journal then stays, and
+// `slipway state rm` has to know that the next rollback does not need that resource. A provider skips a delete whose handler has failed.
+func rollbackLeavesOld(op runlog.Op) bool {
+	role := plan.RoleOf(op.OpID)
+	failed := op.Status == runlog.OpFailed && !retry.Due(op)
+	skipped := op.Status == runlog.OpSkipped && op.Code == ""
+	return role.Old && role.Undo && (failed || skipped)
 }
 
 // pruneRefusedDeletes forgets the resources that have left the stack, or have moved between the state and the cleanup list.
