@@ -18,9 +18,9 @@ import (
 // Release 0.10.0 rolled back to unfinished versions, and released retained resources without an operation. These tests continue from what
 // it has left.
 
-// afterRelease010 returns a fresh copy of the --local data of 0.10.0 in a directory.
-func afterRelease010(t *testing.T, data string) *upgrade {
-	u := &upgrade{T: t, mode: releases.Local, release: "0.10.0", dir: t.TempDir()}
+// afterRelease returns a fresh copy of the --local data of a release in a directory.
+func afterRelease(t *testing.T, release, data string) *upgrade {
+	u := &upgrade{T: t, mode: releases.Local, release: release, dir: t.TempDir()}
 	written, err := releases.Unpack(data, u.release, u.mode, u.dir)
 	u.check(err)
 
@@ -44,7 +44,7 @@ func (u *upgrade) wantStream(stack string, shards json.Number) {
 }
 
 func TestUpgradeAfterARollbackToAnUnfinishedVersion(t *testing.T) {
-	u := afterRelease010(t, "../../internal/testsupport/releases/testdata")
+	u := afterRelease(t, "0.10.0", "../../internal/testsupport/releases/testdata")
 
 	u.run("rollback unfinished --yes")
 
@@ -63,7 +63,7 @@ func TestUpgradeWithAnUnfinishedResourceAndAPendingRelease(t *testing.T) {
 		{"the previous commit gets its queue back", "deploy --app first --allow-change stateful=shop/Queue", "original", "1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			u := afterRelease010(t, "testdata/unfinished")
+			u := afterRelease(t, "0.10.0", "testdata/unfinished")
 
 			u.run(tt.command + " --yes")
 

@@ -32,6 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -64,6 +65,8 @@ type upgrade struct {
 	background sync.WaitGroup
 	// backgroundExit is the expected exit code of the background commands.
 	backgroundExit int
+	// wrapProvider optionally wraps the resource providers of --local.
+	wrapProvider func(provider.Provider) provider.Provider
 }
 
 // afterUpgrade runs a test on a fresh copy of each release's data, with the clock set to upgradeDelay after the data was written.
@@ -157,7 +160,7 @@ func (u *upgrade) check(err error) {
 func (u *upgrade) open(ctx context.Context, g command.GlobalFlags) (plane.Plane, error) {
 	switch u.mode {
 	case releases.Local:
-		return local.Open(ctx, local.Options{Dir: g.LocalDir, Clock: u.clock, Carrier: u.runDetached})
+		return local.Open(ctx, local.Options{Dir: g.LocalDir, Clock: u.clock, Carrier: u.runDetached, WrapProvider: u.wrapProvider})
 	case releases.Direct:
 		bucket, err := command.StateBucketChoice(g)
 		if err != nil {
