@@ -61,7 +61,7 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
 	for _, h := range stacks {
 		switch {
 		case h.Command != runlog.CommandDeploy || (!changed(h.Counts) && !changed(h.Nested) && len(h.Unfinished) == 0) || strings.Contains(h.Stack.Name, "~"):
-		case h.Cancelled() && h.DeletedData: // The rollback would refuse.
+		case h.Cancelled() && h.RefusesRollback():
 		case h.Cancelled():
 			cancelled = append(cancelled, h.Stack)
 		case h.Result == runlog.ResultSucceeded:

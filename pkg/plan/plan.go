@@ -90,6 +90,8 @@ type Operation struct {
 	MayReplace bool `json:"mayReplace,omitempty"`
 	// Await is true if the run polls the operation until the resource is stable, as with --full-wait.
 	Await bool `json:"await,omitempty"`
+	// Failing is true if the plan has read the resource as failing. The version that the operation changes has then never been stable.
+	Failing bool `json:"failing,omitempty"`
 	// Retain is true if the old resource stays in AWS when the operation replaces it or removes it from the state.
 	Retain bool `json:"retain,omitempty"`
 	// TracksRetained is true if the retained resource goes on the stack's cleanup list, because the app may still use it. The cleanup of

@@ -146,6 +146,9 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	if err := e.closer().InheritDeletedData(ctx, &h, ops, l); err != nil {
 		return Settled{}, err
 	}
+	if err := e.closer().NoteUnstableTarget(ctx, &h); err != nil {
+		return Settled{}, err
+	}
 	if err := e.closer().ReportUnfinished(ctx, &h, file, ops, l); err != nil {
 		return Settled{}, err
 	}

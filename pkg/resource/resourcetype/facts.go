@@ -224,6 +224,8 @@ type Facts struct {
 	// FreeToKeep is true if an obsolete resource of this type, such as an ECS task definition, costs nothing. A deploy then need not wait
 	// just to delete the resource, and can leave that to the next deploy.
 	FreeToKeep bool
+	// BilledWith is a property with which a resource of a type that is FreeToKeep does cost money.
+	BilledWith string
 	// FailsLate reports whether a create or update can still fail after AWS has accepted the request. Its result is then known only once
 	// the resource has stabilized. FailsLate may be nil.
 	FailsLate func(Write) bool

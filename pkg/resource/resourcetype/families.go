@@ -90,6 +90,13 @@ func IsAttachedGrant(typeName string) bool {
 		slices.ContainsFunc([]string{"Policy", "Permission", "Ingress", "Egress"}, func(end string) bool { return strings.HasSuffix(typeName, end) })
 }
 
+// IsCredential reports whether a resource of a type lets somebody authenticate for as long as it exists.
+func IsCredential(typeName string) bool {
+	return slices.ContainsFunc([]string{"::AccessKey", "::ApiKey", "::UsagePlanKey", "::User", "::UserPoolUser", "::UserPoolClient"}, func(end string) bool {
+		return strings.HasSuffix(typeName, end)
+	})
+}
+
 // IsScalingPolicy reports whether a type is a scaling policy. An alarm that refers to such a policy triggers auto scaling.
 func IsScalingPolicy(typeName string) bool { return strings.HasSuffix(typeName, "::ScalingPolicy") }
 

@@ -82,7 +82,15 @@ var lambdaTypes = []Facts{
 		Slots:    []Slot{{On: "TargetFunctionArn Qualifier?"}},
 		Network:  Network{CreatedWithoutRoutes: true},
 	},
-	{Type: "AWS::Lambda::Version", Contested: "FunctionName", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true, FreeToKeep: true},
+	{
+		Type:            "AWS::Lambda::Version",
+		Contested:       "FunctionName",
+		IDAttributes:    []string{"FunctionArn"},
+		ARNIsOfPart:     true,
+		HashedLogicalID: true,
+		FreeToKeep:      true,
+		BilledWith:      "ProvisionedConcurrencyConfig",
+	},
 }
 
 // functionFailsLate reports whether a new function can end up in the Failed state. A function is Pending while Lambda creates its network

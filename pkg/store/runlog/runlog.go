@@ -207,6 +207,8 @@ type Header struct {
 	Counts     Counts    `json:"counts"`
 	// DeletedData is true if the cleanup of the stack or of a nested stack has deleted a stateful resource. No rollback follows that.
 	DeletedData bool `json:"deletedData,omitempty"`
+	// UnstableTarget is true if the deploy has failed, and a rollback would return to a version that has never been stable.
+	UnstableTarget bool `json:"unstableTarget,omitempty"`
 	// Unstable lists the resources of the stack and its nested stacks that the run has not waited for.
 	Unstable []Unstable `json:"unstable,omitempty"`
 	// Unfinished lists the resources of the stack and its nested stacks that the run has left unfinished.
@@ -218,6 +220,9 @@ type Header struct {
 
 	Version int64 `json:"-"`
 }
+
+// RefusesRollback reports whether `slipway rollback` would be refused after the run, so that no advice may name it.
+func (h Header) RefusesRollback() bool { return h.DeletedData || h.UnstableTarget }
 
 // NotAllInForce reports whether the run has found that something which its template declares is not in force.
 func (h Header) NotAllInForce() bool {

@@ -36,7 +36,7 @@ func (p *Stack) NestedWithCleanup() (stacks []string) {
 	dropped := func(c diff.OutputChange) bool { return c.Kind == "remove" }
 	for _, inner := range p.Children {
 		work := inner.file.ReleasesImports || slices.ContainsFunc(inner.file.Plan.Operations, isCleanup) || slices.ContainsFunc(inner.Outputs.Changes, dropped)
-		work = work || slices.ContainsFunc(inner.View.Changes, releasesStore)
+		work = work || slices.ContainsFunc(inner.View.Changes, releasesStore) || inner.file.keepsAccess()
 		if inner.View.Nested.Gone || !work {
 			continue
 		}

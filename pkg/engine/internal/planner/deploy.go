@@ -309,7 +309,9 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	}
 	c.add(early)
 	c.add(c.plan.leaveToReaders(importers))
-	c.postponeDeletions(importers)
+	if err := c.postponeDeletions(ctx, importers); err != nil {
+		return err
+	}
 	if err := c.planNoRollback(ctx); err != nil {
 		return err
 	}

@@ -19,6 +19,20 @@ type PendingDeletion struct {
 	LogicalID  string `json:"logicalId"`
 	PhysicalID string `json:"physicalId,omitempty"`
 	Users      []User `json:"users"`
+	// Possible is true if the resource is the old one of a replacement that may not happen.
+	Possible bool `json:"possible,omitempty"`
+	// Access is true if the resource grants access until it is deleted. It is set only if the deletion has Services.
+	Access bool `json:"access,omitempty"`
+}
+
+// Services returns the names of the users that have not been seen stable.
+func (d PendingDeletion) Services() (names []string) {
+	for _, user := range d.Users {
+		if user.Reason == stillServes {
+			names = append(names, user.Name)
+		}
+	}
+	return names
 }
 
 // User is something that a deletion waits for.
@@ -43,7 +57,7 @@ const (
 )
 
 // postponeDeletions decides which deletions are due, and takes the others out of the plan.
-func (c *comparison) postponeDeletions(importers []resolver.ExportUser) {
+func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver.ExportUser) error {
 	file := &c.plan.file
 	c.planReleases(importers)
 	services := c.postponeForUnstable()
@@ -62,7 +76,10 @@ func (c *comparison) postponeDeletions(importers []resolver.ExportUser) {
 			return !isCleanup(op) || !removes || !importer.Export.Protects(crossstack.Path(c.stack.Name, op.LogicalID))
 		}))
 	}
-	file.postpone(func(op plan.Operation) []User { return users[op.ID] })
+	postponed := file.postpone(func(op plan.Operation) []User { return users[op.ID] })
+	if err := c.markAccess(ctx, postponed); err != nil {
+		return err
+	}
 
 	// Each nested stack decides on its own deletions, so only a user of the whole stack postpones their cleanups.
 	file.Plan = c.withNestedCleanups(file.Plan)
@@ -73,6 +90,7 @@ func (c *comparison) postponeDeletions(importers []resolver.ExportUser) {
 	if passed := c.stack.Passed; passed != nil && passed.Hold {
 		file.Held = file.postpone(func(plan.Operation) []User { return []User{{mayRollBack, passed.Parent}} })
 	}
+	return nil
 }
 
 // postpone turns the cleanup operations that have users into pending deletions, and returns them.
@@ -85,7 +103,7 @@ func (f *File) postpone(usersOf func(plan.Operation) []User) (postponed []plan.O
 			continue
 		}
 		postponed = append(postponed, op)
-		f.Pending = append(f.Pending, PendingDeletion{LogicalID: op.LogicalID, PhysicalID: op.PhysicalID, Users: users})
+		f.Pending = append(f.Pending, PendingDeletion{LogicalID: op.LogicalID, PhysicalID: op.PhysicalID, Users: users, Possible: op.Speculative})
 		for _, user := range users {
 			if user.Reason == stillServes && !slices.Contains(f.InUse[op.LogicalID], user.Name) {
 				f.InUse = collections.Merge(f.InUse, map[string][]string{op.LogicalID: append(f.InUse[op.LogicalID], user.Name)})

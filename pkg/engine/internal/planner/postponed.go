@@ -115,8 +115,8 @@ func (p *Stack) heldBy(unstable map[string]crossstack.Unstable) (held map[string
 		// A new change does not postpone again what an earlier deploy has postponed.
 		isDue := func(op plan.Operation) bool { return !u.Earlier && p.stability.Postponed[op.ID] }
 		held[name] = slices.DeleteFunc(slices.Clone(p.givesUp), isDue)
-		if slices.ContainsFunc(held[name], stability.WorthWaiting) {
-			warnings = append(warnings, postponedWarning(name, held[name], u.Why))
+		if slices.ContainsFunc(held[name], p.stability.WorthWaiting) {
+			warnings = append(warnings, p.postponedWarning(name, held[name], u.Why))
 		}
 	}
 	return held, warnings
@@ -153,10 +153,10 @@ func (c *comparison) postponedEarlier() map[string]bool {
 	return ids
 }
 
-func postponedWarning(user string, deletes []plan.Operation, why string) diag.Diagnostic {
+func (p *Stack) postponedWarning(user string, deletes []plan.Operation, why string) diag.Diagnostic {
 	var ids []string
 	for _, op := range deletes {
-		if !op.Speculative || stability.WorthWaiting(op) {
+		if !op.Speculative || p.stability.WorthWaiting(op) {
 			ids = append(ids, op.LogicalID)
 		}
 	}

@@ -89,6 +89,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 			return err
 		}
 		more = append(more, plans[i].followUnfinishedNested()...)
+		more = append(more, d.followFailingUncompared(ctx, s, plans[i])...)
 		d.diags = append(d.diags, inAccount(s, more)...)
 	}
 	for _, p := range all {

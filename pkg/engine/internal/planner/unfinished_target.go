@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -21,10 +22,13 @@ import (
 // No rollback has an unfinished target. A deploy that changes an unfinished resource runs as with --no-rollback, and `slipway rollback`
 // refuses such a target. The plan decides both, because a nested stack may already have rolled back when its parent sees a failure.
 // CloudFormation also updates a failed stack only without a rollback (https://github.com/aws/aws-cli/issues/6368).
+//
+// A service that the plan has read as failing counts as unfinished. The journal then has its earlier entry with that mark.
 
 // planNoRollback turns the automatic rollback off if the deploy changes an unfinished resource. The outermost stack decides for its nested
 // stacks.
 func (c *comparison) planNoRollback(ctx context.Context) (err error) {
+	c.markFailing()
 	if c.req.Options.NoRollback || c.req.Cleanup {
 		return nil
 	}
@@ -48,6 +52,14 @@ func (c *comparison) planNoRollback(ctx context.Context) (err error) {
 	return nil
 }
 
+// markFailing sets plan.Operation.Failing.
+func (c *comparison) markFailing() {
+	ops := c.plan.file.Plan.Operations
+	for i, op := range ops {
+		ops[i].Failing = !isCleanup(op) && c.plan.unseen[op.LogicalID].failing
+	}
+}
+
 // changedUnfinished returns the address of an unfinished resource that a rollback of the deploy would have to restore, or "". A rollback
 // does not revert the takeover of a wait, and no rollback follows the deletes of the cleanup.
 func (c *comparison) changedUnfinished() string {
@@ -59,7 +71,8 @@ func (c *comparison) changedUnfinished() string {
 		}
 
 		onlyWaits := change.Unfinished && change.Resend == nil && !change.Adopted
-		if unfinished.Of(entry) == nil || onlyWaits || (change.Action == diff.ActionDelete && !c.beginsEarly(id)) {
+		neverStable := unfinished.Of(entry) != nil || (entry != nil && c.plan.unseen[id].failing)
+		if !neverStable || onlyWaits || (change.Action == diff.ActionDelete && !c.beginsEarly(id)) {
 			continue
 		}
 		return addrs.InStack(c.stack.Name, id, entry.ConstructPath())
@@ -124,10 +137,32 @@ func (p *Stack) followUnfinishedNested() diag.Diagnostics {
 	return diag.Diagnostics{noRollbackWarning(p.Children[i].unfinishedTarget)}.InStack(p.View.Stack)
 }
 
+// followFailingUncompared turns the automatic rollback of an outermost stack off if it or a nested stack could not be compared, and has a
+// failing service. The run of a nested stack would find that too late. It returns the warning.
+func (d *deployment) followFailingUncompared(ctx context.Context, s request.Stack, p *Stack) diag.Diagnostics {
+	if d.Providers == nil || d.req.Options.NoRollback || p.file.NoRollback || p.isNew {
+		return nil
+	}
+
+	for _, member := range withNested([]*Stack{p}) {
+		if !member.isUndecided() {
+			continue
+		}
+
+		at := addrs.StateAddress{StackRef: member.ref(), AccountPrefix: s.AccountPrefix}
+		if address := d.findFailing(s.Acting(ctx, d.req.RunID), at); address != "" {
+			p.Forecast.NoRollback = true
+			p.file.NoRollback = true
+			return diag.Diagnostics{noRollbackWarning(address)}.InStack(p.View.Stack)
+		}
+	}
+	return nil
+}
+
 func noRollbackWarning(address string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.Unfinished, Summary: "if this deploy fails, it is not rolled back",
-		Detail: address + " is unfinished, so a rollback would return to a version that has never been stable",
+		Detail: address + " is unfinished or failing, so a rollback would return to a version that has never been stable",
 	}
 }
 
@@ -140,7 +175,7 @@ func (c *planning) checkRollbackTarget() (diags diag.Diagnostics) {
 		}
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Summary: "the rollback would return to a version that has never been stable",
-			Detail: "the resource was unfinished before the oldest deploy that can be rolled back",
+			Detail: "the resource was unfinished or failing before the oldest deploy that can be rolled back",
 			Next:   "Run `slipway deploy " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + "` with the version of the app that you want.",
 		})
 	}

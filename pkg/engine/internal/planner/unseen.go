@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -14,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -64,7 +67,7 @@ func (c *comparison) readUnseen(ctx context.Context) error {
 		case found.err != nil && !provider.IsNotFound(found.err):
 			c.plan.unseen[id] = unseenResource{why: fmt.Sprintf("%s could not be read (%s)", id, provider.KindOf(found.err))}
 		case found.Failing:
-			c.plan.unseen[id] = unseenResource{why: "the last update of " + id + " has failed, or its new tasks keep failing", failing: true}
+			c.plan.unseen[id] = unseenResource{why: whyFailing(id), failing: true}
 		case found.Unstable:
 			c.plan.unseen[id] = unseenResource{why: "the last update of " + id + " is still in progress, or has failed"}
 		default:
@@ -74,11 +77,38 @@ func (c *comparison) readUnseen(ctx context.Context) error {
 	return err
 }
 
-// takenOver returns diff.Input.Awaited.
+// findFailing returns the address of a remembered resource in a stack or its nested stacks that a read finds failing, or "". The stack's own
+// run reports what can't be read.
+func (planner Planner) findFailing(ctx context.Context, at addrs.StateAddress) string {
+	ws, err := workingstate.Load(ctx, planner.States.Of(at))
+	if err != nil {
+		return ""
+	}
+
+	reader := workingstate.LiveReader{Providers: planner.Providers, Denied: planner.Live.Denied}
+	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
+		switch r := ws.Record.Resources[id]; {
+		case workingstate.IsNested(r):
+			if address := planner.findFailing(ctx, nested.StateOf(at, id)); address != "" {
+				return address
+			}
+		case ws.IsUnseen(id):
+			if found, _ := reader.Read(ctx, at.StackRef, r, provider.Request{Wait: provider.WaitFull}); found.Failing {
+				return addrs.InStack(at.Name, id, r.ConstructPath())
+			}
+		}
+	}
+	return ""
+}
+
+// takenOver returns diff.Input.Awaited. A prune can't be postponed, so it takes the waits over too. Only the plan of the deployment has the
+// pruned stacks, and it passes its waits on in the forecast.
 func (c *comparison) takenOver() map[string]bool {
+	all := c.req.Options.Wait == provider.WaitFull || deployedCount(c.req.Stacks) < len(c.req.Stacks)
+
 	ids := map[string]bool{}
 	for id := range c.plan.unseen {
-		ids[id] = c.req.Options.Wait == provider.WaitFull
+		ids[id] = all || c.req.Forecast.Awaits(crossstack.Path(c.stack.Name, id))
 	}
 	return ids
 }
@@ -120,22 +150,44 @@ func (c *comparison) warnOfUnseen(decision stability.Decision, held map[string][
 		return nil // The stack's first run has warned, or has made the change itself.
 	}
 
-	deploy := "`slipway deploy " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + " --full-wait`"
 	for _, n := range decision.Unseen {
 		id := n.Name
 		switch r := c.plan.unseen[id]; {
 		case slices.Contains(decision.Changing, n):
 		case r.failing:
-			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: codes.NotInForce, LogicalID: id, Summary: id + " has been failing since an earlier deploy", Detail: r.why,
-				Next: "Correct the app, or return to its previous version, and run " + deploy + ".",
-			})
-		case !slices.ContainsFunc(held[id], stability.WorthWaiting):
+			warnings = append(warnings, FailingWarning(c.stack.StackRef, id))
+		case !slices.ContainsFunc(held[id], c.plan.stability.WorthWaiting):
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: codes.NotStable, LogicalID: id, Summary: id + " has not been seen stable since an earlier deploy", Detail: r.why,
-				Next: "To wait for it, run " + deploy + ".",
+				Next: "To wait for it, run " + FullWaitCommand(c.stack.StackRef) + ".",
 			})
 		}
 	}
 	return warnings
+}
+
+// FailingWarning returns the warning that makes a deploy PARTIAL because it leaves a resource failing.
+func FailingWarning(stack addrs.StackRef, logicalID string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Warning, Code: codes.NotInForce, Stack: stack.Name, LogicalID: logicalID,
+		Summary: logicalID + " has been failing since an earlier deploy", Detail: whyFailing(logicalID),
+		Next: "Correct the app, or return to its previous version, and run " + FullWaitCommand(stack) + ".",
+	}
+}
+
+func whyFailing(logicalID string) string {
+	return "the last update of " + logicalID + " has failed, or its new tasks keep failing"
+}
+
+// FullWaitCommand returns the deploy that waits for the unstable resources of a stack, and then finishes its cleanup. It also selects the
+// stacks of others, which are values of User.Name.
+func FullWaitCommand(stack addrs.StackRef, others ...string) string {
+	own := addrs.Outermost(stack)
+	stacks := []addrs.StackRef{own}
+	for _, path := range others {
+		if name := state.OutermostStack(path); name != path && name != own.Name {
+			stacks = append(stacks, addrs.StackRef{Name: name})
+		}
+	}
+	return "`slipway deploy " + addrs.InCommand(stacks...) + " --full-wait`"
 }

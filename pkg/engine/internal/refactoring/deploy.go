@@ -3,6 +3,7 @@ package refactoring
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
@@ -82,6 +83,18 @@ func (r *refactoring) requireIdle(ctx context.Context, st *statecmd.Stack) error
 		return pending
 	}
 	return err
+}
+
+// requireNoPostponed refuses to move a service out of a stack whose postponed deletes wait for it. That stack would no longer know of the
+// service, and would delete what the old tasks use.
+func (m move) requireNoPostponed() error {
+	st := m.from.stack
+	waiting := st.Working.PostponedFor(m.from.id)
+	if len(waiting) == 0 {
+		return nil
+	}
+	return st.Refusal(codes.DeletePostponed, m.from.id, "the resource can't leave its stack while the delete of "+strings.Join(waiting, ", ")+" waits for it",
+		"First deploy a commit without the move, with `slipway deploy "+addrs.InCommand(addrs.Outermost(st.StackRef))+" --full-wait`.")
 }
 
 // carryAssets notes in each outermost stack whose assets it has gained. A control plane then does not judge their publishers again.

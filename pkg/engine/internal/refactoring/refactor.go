@@ -242,6 +242,10 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)
 		} else {
+			if err := m.requireNoPostponed(); err != nil {
+				return err
+			}
+			m.to.stack.Working.CarryUnstable(m.from.stack.Working, m.from.id)
 			m.to.stack.Working.CarryStale(m.from.stack.Working, m.from.id, m.to.id)
 			m.from.stack.Working.Forget(m.from.id)
 			draft.EmitEdit(m.to.stack, e)

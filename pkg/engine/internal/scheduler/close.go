@@ -137,6 +137,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	}
 	warnOfOperations(h, ops)
 	reportNotInForce(h, file, ops)
+	err = cmp.Or(err, c.reportUnseen(ctx, h, req, file, ops, ws, result))
 	err = cmp.Or(err, reportUnservedRoutes(h, file, ws, result))
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)

@@ -59,7 +59,7 @@ func adviseRollback(h *runlog.Header, unreverted []state.CompletedOperation) {
 	h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.RollbackPending, Stack: h.Stack.Name,
 		Summary: "the stack is partly deployed, and was not rolled back",
-		Next:    waysOut(h.Stack, !h.Cancelled(), !h.DeletedData),
+		Next:    waysOut(h.Stack, !h.Cancelled(), !h.RefusesRollback()),
 	})
 }
 

@@ -63,7 +63,7 @@ func (c Closer) ReportUnfinished(ctx context.Context, h *runlog.Header, file pla
 		return err
 	}
 	revertible := err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 && !ws.Obsolete(seg) })
-	next := waysOut(addrs.Outermost(h.Stack), failed, revertible && !h.DeletedData)
+	next := waysOut(addrs.Outermost(h.Stack), failed, revertible && !h.RefusesRollback())
 
 	for _, op := range kept {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{

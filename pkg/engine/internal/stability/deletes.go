@@ -18,9 +18,14 @@ func GivesUp(op plan.Operation) bool {
 
 // WorthWaiting reports whether giving something up justifies a wait. Otherwise a deploy postpones it. Every new image leaves a task
 // definition, which costs nothing to keep, and every update of a custom resource may leave an old one, but hardly any does.
-func WorthWaiting(op plan.Operation) bool {
+func (s *Stack) WorthWaiting(op plan.Operation) bool {
+	facts := resourcetype.Of(op.Type)
+	if r := s.deployed(op.LogicalID); r != nil && r.Properties[facts.BilledWith] != nil {
+		return true
+	}
+
 	onlyPossible := op.Speculative && provider.IsCustom(op.Type)
-	return !resourcetype.Of(op.Type).FreeToKeep && !onlyPossible
+	return !facts.FreeToKeep && !onlyPossible
 }
 
 // losses sums up what a deployment gives up after the updates of one stack. It does not say who uses any of it.
@@ -50,7 +55,7 @@ func (d Deployment) lossesAfter(user *Stack) losses {
 			case s.updatesOpaque(op):
 				l.opaque++
 			case GivesUp(op) && !isDue:
-				l.worth = l.worth || WorthWaiting(op)
+				l.worth = l.worth || s.WorthWaiting(op)
 				l.types[op.Type] = l.types[op.Type] || !op.Speculative
 			}
 		}

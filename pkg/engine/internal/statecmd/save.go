@@ -31,6 +31,8 @@ type change struct {
 	Cleanup    []state.OldHalf  `json:"cleanup,omitempty"`
 	Retained   []string         `json:"retained,omitempty"`
 	Claimed    bool             `json:"claimed,omitempty"`
+	// Unstable is the sidecar's list of the resources that have not been seen stable. If it is empty, the stored list stays.
+	Unstable []string `json:"unstable,omitempty"`
 	// Preview is set if the change moves resources among the stacks of a preview.
 	Preview *stackgroup.Member `json:"preview,omitempty"`
 	// TwoPartNames is true if the stack's sidecar is to have that mark, which a new stack gets.
@@ -105,6 +107,7 @@ func (s *Session) changes() ([]change, error) {
 		}
 		c := change{Stack: st.State(), From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
 		c.Generation.Masked = l.Masked
+		c.Unstable = l.Sidecar.Extensions.Unstable.Get()
 		c.TwoPartNames = l.HasTwoPartNames()
 		if s.Request.Options.Group.Preview || (s.Request.Command == tasks.Refactor && l.Group.Preview) {
 			c.Preview = &l.Group
@@ -213,6 +216,9 @@ func (s *Session) saveChange(ctx context.Context, c change, l *workingstate.Stat
 	l.Cleanup = c.Cleanup
 	l.Sidecar.Retained = c.Retained
 	l.Changed = true
+	if len(c.Unstable) > 0 {
+		l.Sidecar.Extensions.Unstable.Set(c.Unstable)
+	}
 	if c.Preview != nil {
 		l.SetMember(*c.Preview)
 	}

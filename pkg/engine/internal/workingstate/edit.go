@@ -53,6 +53,7 @@ func (ws *State) Rename(from, to string) {
 			digests[path] = renamed(path, digest, from)
 		}
 	}
+	ws.CarryUnstable(ws, from)
 	ws.Record.Resources[to] = ws.Record.Resources[from]
 	ws.SetDigests(to, digests)
 	ws.CarryStale(ws, from, to)

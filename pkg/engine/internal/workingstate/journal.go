@@ -12,8 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -73,7 +75,9 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 	reverted := reason == state.ReasonRollbackClean
 
 	var ended []runlog.Op
+	failing := map[string]bool{}
 	for _, planned := range of.Operations {
+		failing[planned.ID] = planned.Failing
 		op, ok := ops[planned.ID]
 		// After a rollback, the segment needs its failure, because only then does it replace the one that the rollback began with.
 		needless := op.OnlyReverts || (runstore.Stopped(op) && op.NoEffect)
@@ -89,6 +93,9 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 		before, err := DecodeResource(op.Before)
 		if err != nil {
 			return seg, err
+		}
+		if before != nil && failing[op.OpID] {
+			unfinished.Mark(before, provider.Unfinished{}) // No rollback returns to it.
 		}
 		switch {
 		case op.Status == runlog.OpSucceeded, op.Unfinished && !reverted, runstore.NestedUnfinished(op): // a nested stack's own journal has its progress

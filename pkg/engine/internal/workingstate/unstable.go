@@ -27,8 +27,30 @@ func (ws *State) IsUnseen(logicalID string) bool {
 	return ws.remembers(r) || unfinished.Of(r) != nil
 }
 
-// RememberUnstable records that a resource may still serve its old configuration, if its type does that. r may be nil.
-func (ws *State) RememberUnstable(r *state.Resource) {
+// CarryUnstable remembers a resource that is about to move here, if source has not seen it stable. source may be the same state.
+func (ws *State) CarryUnstable(source *State, logicalID string) {
+	if source.IsUnseen(logicalID) {
+		ws.rememberUnstable(source.Record.Resources[logicalID])
+	}
+}
+
+// PostponedFor returns the sorted logical IDs whose delete an earlier deploy has postponed for a resource, unless they are free to keep.
+func (ws *State) PostponedFor(logicalID string) (ids []string) {
+	for id, users := range ws.Sidecar.InUse {
+		r := ws.Record.Resources[id]
+		if i := slices.IndexFunc(ws.Cleanup, func(old state.OldHalf) bool { return old.LogicalID == id }); i >= 0 {
+			r = ws.Cleanup[i].Resource
+		}
+		if r != nil && slices.Contains(users, logicalID) && !resourcetype.Of(r.ResourceType).FreeToKeep {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// rememberUnstable records that a resource may still serve its old configuration, if its type does that. r may be nil.
+func (ws *State) rememberUnstable(r *state.Resource) {
 	if r == nil || !resourcetype.Of(r.ResourceType).ServesOldConfiguration || ws.remembers(r) {
 		return
 	}
@@ -50,7 +72,7 @@ func (ws *State) ForgetUnstable(seen func(logicalID string) bool) {
 // recovery.
 func (ws *State) noteUnstable(op runlog.Op, after *state.Resource) {
 	if op.Unstable {
-		ws.RememberUnstable(after)
+		ws.rememberUnstable(after)
 	}
 }
 
