@@ -145,6 +145,21 @@ func TestARollbackKeepsWhatAnUnrestoredPropertyRefersToInANestedStack(t *testing
 	}
 }
 
+func TestARepeatedRollbackSendsWhatTheFirstHasNotRestored(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deploy(one("A", showing("old"))))
+	normal := w.cloud.around
+	ignoreReverts(w)
+	w.cloud.script("delete Other", script{fails: fails(provider.KindInvalid)})
+	w.failed(w.deploy(resources(object{"A": with(showing("new"), object{"DependsOn": "Other"}), "Other": showing("o"), "Bad": badAfter("A")})))
+
+	w.cloud.around = normal
+	w.cloud.script("delete Other", script{})
+	w.succeeded(w.finish(w.submit(order{command: runlog.CommandRollback})))
+
+	same(w, "the live name", "old", w.cloud.live[w.record("App").Resources["A"].PhysicalID].Properties["DisplayName"])
+}
+
 // readsStopped reports every resource as stopped, and notes what each update is told about that.
 type readsStopped struct {
 	*cloud
