@@ -148,9 +148,13 @@ func (l *life) checkChange() error {
 	if err != nil {
 		return err
 	}
-	all := maps.Clone(l.c.Properties)
+	all := collections.Merge(l.c.Properties, l.c.Change)
+	initial, err := l.read(r.id, l.c.Properties)
+	if err != nil {
+		return err
+	}
+
 	for _, name := range slices.Sorted(maps.Keys(l.c.Change)) {
-		all[name] = l.c.Change[name]
 		if slices.Contains(l.c.Together, name) {
 			continue
 		}
@@ -167,18 +171,19 @@ func (l *life) checkChange() error {
 	if r, err = l.update(r, l.c.Properties); err != nil {
 		return fmt.Errorf("changing everything back: %w", err)
 	}
-	if err := l.checkRollback(r, all); err != nil {
+	if err := l.checkRollback(r, all, initial); err != nil {
 		return fmt.Errorf("rolling back: %w", err)
 	}
 	return l.remove(r)
 }
 
-// checkRollback updates a resource and reverts that as the engine would. The provider must report nothing as unrestored.
-func (l *life) checkRollback(r createdResource, failed map[string]any) error {
+// checkRollback updates a resource and reverts that as the engine would. initial has the live properties from before any update. The provider
+// must report nothing as unrestored, except an added property that the service neither removes nor had a plain value for.
+func (l *life) checkRollback(r createdResource, failed, initial map[string]any) error {
 	if len(l.c.Change) == 0 {
 		return nil
 	}
-	before, err := l.read(r.id, collections.Merge(failed, r.properties))
+	afterRemoval, err := l.read(r.id, collections.Merge(failed, r.properties))
 	if err != nil {
 		return err
 	}
@@ -188,18 +193,37 @@ func (l *life) checkRollback(r createdResource, failed map[string]any) error {
 
 	req := l.change(createdResource{id: r.id, attributes: r.attributes, properties: failed}, r.properties)
 	req.Undoing = true
-	req.Former = collections.Merge(req.Former)
-	for _, added := range provider.RemovedSettings(l.c.Type, provider.RouteSDK, failed, r.properties) {
-		if value, _ := jsonvalue.Field(before, strings.Split(added.Path, ".")...); value != nil || !strings.Contains(added.Path, ".") {
-			req.Former[added.Path] = value
-		}
+	req.Former = collections.Merge(formerValues(req, initial), req.Former)
+	p, err := l.runStep(l.provider().Update, req)
+	if err != nil || p.NotInForce == nil {
+		return err
 	}
 
-	p, err := l.runStep(l.provider().Update, req)
-	if err == nil && p.NotInForce != nil {
-		return fmt.Errorf("%s is not restored: %s", strings.Join(p.NotInForce.Properties, ", "), p.NotInForce.Reason)
+	stays := func(name string) bool {
+		_, isObject := initial[name].(map[string]any)
+		differs := text(afterRemoval[name]) != text(initial[name]) && text(p.Observed[name]) != text(initial[name])
+		return r.properties[name] == nil && (initial[name] == nil || isObject) && differs
 	}
-	return err
+	if names := p.NotInForce.Properties; len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !stays(name) }) {
+		return nil
+	}
+	return fmt.Errorf("%s is not restored: %s", strings.Join(p.NotInForce.Properties, ", "), p.NotInForce.Reason)
+}
+
+// formerValues returns provider.Request.Former for a rollback, given the live properties from before the update.
+func formerValues(rollback provider.Request, live map[string]any) map[string]any {
+	former := map[string]any{}
+	for name := range rollback.Previous {
+		if rollback.Properties[name] == nil {
+			former[name] = live[name]
+		}
+	}
+	for _, added := range provider.RemovedSettings(rollback.Type, provider.RouteSDK, rollback.Previous, rollback.Properties) {
+		if value, _ := jsonvalue.Field(live, strings.Split(added.Path, ".")...); value != nil {
+			former[added.Path] = value
+		}
+	}
+	return former
 }
 
 // checkRemove checks that a removed property is reset or kept, as the case specifies.
