@@ -168,6 +168,9 @@ func (c *change) planFile(ctx context.Context) (file planfile.File, err error) {
 	c.saved = true
 	p, err := c.plan(ctx)
 	file.Plan = p.views
+	if err == nil {
+		err = file.SetDigest()
+	}
 	return file, err
 }
 

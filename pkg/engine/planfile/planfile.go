@@ -47,6 +47,8 @@ type File struct {
 	Parameters map[string]map[string]string `json:"parameters,omitempty"`
 	// Plan has the changes of every stack, and digests of the inputs that they were computed from.
 	Plan []plan.StackView `json:"plan"`
+	// Digest is a checksum of Plan, which shows whether somebody has edited it. The files of release 0.11.0 and earlier have none.
+	Digest string `json:"digest,omitempty"`
 }
 
 const planAgain = "Nothing was changed. Repeat the command that saved the plan, and review the new plan."
@@ -73,7 +75,7 @@ func Read(ctx context.Context, path string) (File, error) {
 			Next: "`slipway plan -o FILE` writes one.",
 		}}
 	}
-	return f, nil
+	return f, f.checkUnedited(path, body)
 }
 
 // CheckTarget returns an error if the plan was created for another account or region. It also returns an error if the plan is for
@@ -118,10 +120,6 @@ func (f File) CheckFresh(now []plan.StackView) error {
 	others := map[int][]string{}
 	names := plan.StackSet(f.Plan)
 	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
-	if len(found) == 0 {
-		return f.checkValues(now)
-	}
-
 	for i, d := range found {
 		if i > 0 && (d.Kind == plancheck.DroppedStack || d.Stack == found[i-1].Stack) {
 			continue

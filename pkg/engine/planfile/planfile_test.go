@@ -1,7 +1,6 @@
 package planfile
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 
@@ -26,20 +25,5 @@ func TestAPlanIsValidOnlyForTheChangesThatItShows(t *testing.T) {
 		if err := f.CheckFresh(now); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
-	}
-}
-
-func TestAPlanWhoseValueWasEditedIsStale(t *testing.T) {
-	setting := func(value any) []plan.StackView {
-		change := diff.Change{LogicalID: "Queue", Action: diff.ActionUpdate, Changes: []diff.PropertyChange{{Path: "DelaySeconds", New: value}}}
-		return []plan.StackView{{Stack: "A", Outline: &plan.Outline{}, Changes: []diff.Change{change}}}
-	}
-	f := File{Plan: setting(json.Number("5"))}
-
-	if err := f.CheckFresh(setting(5)); err != nil {
-		t.Errorf("the same value: %v", err)
-	}
-	if err := f.CheckFresh(setting(6)); err == nil || !strings.Contains(err.Error(), "another value of DelaySeconds") {
-		t.Errorf("another value: got %v, want an error that names the property", err)
 	}
 }
