@@ -40,7 +40,7 @@ type stackSlots struct {
 	holdings []holding
 	// deleted has the names of the resources that the plan deletes.
 	deleted map[string]bool
-	// inRollback is true for the destroy of a nested stack whose creation is rolled back.
+	// inRollback is true for a replay, and for the destroy of a nested stack whose creation is rolled back.
 	inRollback bool
 }
 

@@ -312,7 +312,7 @@ func (d *decision) release(held []holding) {
 		case h.Change == request.SlotRemoved && next.Change == request.SlotCreated && !next.Inline:
 			d.HeldBy[id] = d.name(next) // it takes over the whole entry
 			return
-		case d.refuseLastingPolicy(h, next, len(held) == 1):
+		case d.refuseLastingPolicy(h, next, len(held) == 1), d.refuseSplitPolicy(h, next):
 			return // An edit would take the slot out of the state, and the next round would miss the error.
 		default:
 			kept, by = append(kept, h.slot), d.name(next)

@@ -52,6 +52,9 @@ func (s *stackSlots) needsOtherEnds(h holding) bool {
 	if s.changesStatement(h) || s.losesAddress(h) {
 		return true
 	}
+	if s.inRollback && h.Inline && h.Change == request.SlotEmptied && s.wanted[h.LogicalID].Type != "" {
+		return true // The failed deploy may have moved it here.
+	}
 	if !h.link.InIAM || h.slot.Secret || h.endDeleted {
 		return false
 	}
@@ -100,6 +103,8 @@ func (d *decision) sharesLink(h, other holding) bool {
 	repeatable := isLink && !h.link.FailsIfPresent
 
 	switch {
+	case other.Change == request.SlotKept && d.inRollback && h.Resource != nil && other.Resource != nil:
+		return h.slot.Shared || reflect.DeepEqual(documentOf(h, h.slot), documentOf(other, h.slot))
 	case other.Change == request.SlotKept:
 		return h.slot.Shared // Of two owners of a policy, either may have written the content.
 	case h.arrives() && !isLink:

@@ -52,6 +52,19 @@ func (d *decision) refuseChangedPolicy(h holding) {
 	}
 }
 
+// refuseSplitPolicy reports the error if a policy moves into a role, user or group, and its resource stays for others. The slot would
+// leave the state before the first operation, so no rollback could give it back to that resource.
+func (d *decision) refuseSplitPolicy(h, next holding) bool {
+	_, quota := resourcetype.InlinePolicyQuota(h.slot.Kind)
+	if quota == 0 || h.Change != request.SlotDropped || !next.Inline || !next.arrives() {
+		return false
+	}
+
+	d.refuse(h, "a policy of "+h.LogicalID+" can't move into "+d.name(next)+" while "+h.LogicalID+" stays",
+		"a rollback would remove the "+h.slot.String(), "Give the policy in "+d.name(next)+" another name.")
+	return true
+}
+
 // refuseMovedStatement refuses the removal of an AWS::Events::EventBusPolicy if the Policy of its bus has a statement with the same ID.
 // A rollback could not restore the content of the statement.
 func (d *decision) refuseMovedStatement(h holding) {

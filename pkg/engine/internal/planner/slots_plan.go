@@ -12,11 +12,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -255,7 +257,7 @@ func (c *planning) keepHeldSlots(ctx context.Context) error {
 	return err
 }
 
-// keepHeldSlotsInReplay keeps a rollback from deleting a new resource if another stack has shared its slot since the failed deploy.
+// keepHeldSlotsInReplay keeps a rollback from deleting a new resource, or from removing a link, that another stack declares too.
 func (c *planning) keepHeldSlotsInReplay(ctx context.Context) error {
 	p := c.plan
 	rec := c.working.Persisted
@@ -267,6 +269,11 @@ func (c *planning) keepHeldSlotsInReplay(ctx context.Context) error {
 		staying[id] = wantedSlot{Type: r.ResourceType, Properties: r.ResolvedProperties()}
 	}
 	var deletes []diff.Change
+	for id, was := range workingstate.Restored(*p.file.Replay) {
+		if physical.SameID(was, rec.Resources[id]) && !slot.Occupies(was.ResourceType) {
+			staying[id] = wantedSlot{Type: was.ResourceType, Properties: was.ResolvedProperties()}
+		}
+	}
 	for _, op := range p.file.Plan.Operations {
 		if undone, ok := p.file.Undone(op); ok && undone.Action == plan.ActionCreate && op.Action == plan.ActionDelete {
 			deletes = append(deletes, diff.Change{LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete})
@@ -274,9 +281,37 @@ func (c *planning) keepHeldSlotsInReplay(ctx context.Context) error {
 		}
 	}
 	p.slots.initial = newStackSlots(c.stack.StackRef, rec, staying, deletes)
+	p.slots.initial.inRollback = true
 	outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, p.slots.initial, c.slotSearch())
-	p.file.SharedLinks = outcome.Links
+	if err != nil {
+		return err
+	}
 	p.file.SlotsHeld = slices.Sorted(maps.Keys(outcome.HeldBy))
 	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
+
+	p.file.SharedLinks, err = c.withLinksOfReverted(ctx, outcome.Links)
 	return err
+}
+
+// withLinksOfReverted adds to File.SharedLinks those of the runs that a replay reverts, so that it leaves what their automatic rollbacks
+// would have left. The stack that a link came from may no longer have it in its state.
+func (c *planning) withLinksOfReverted(ctx context.Context, shared map[string][]string) (map[string][]string, error) {
+	if !slices.ContainsFunc(c.plan.slots.initial.holdings, func(h holding) bool { return h.Inline && h.Change != request.SlotKept }) {
+		return shared, nil
+	}
+
+	for _, seg := range c.plan.file.Replay.Segments {
+		if seg.RunID == "" {
+			continue
+		}
+
+		var reverted File
+		if err := runstore.Get(ctx, c.Objects, runstore.PlanKey(seg.RunID), &reverted); err != nil && !runstore.IsAbsent(err) {
+			return nil, err
+		}
+		for id, keys := range reverted.SharedLinks {
+			shared = collections.Merge(shared, map[string][]string{id: collections.SortUnique(slices.Concat(shared[id], keys))})
+		}
+	}
+	return shared, nil
 }
