@@ -7,6 +7,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
+// SoleBlocker returns the one type whose resources keep AWS from deleting a resource of the given type, or "". Other types can use such a
+// resource without blocking its delete. IAM refuses to delete a role that is in an instance profile
+// (https://docs.aws.amazon.com/IAM/latest/APIReference/API_DeleteRole.html).
+func SoleBlocker(typeName string) string {
+	if typeName == "AWS::IAM::Role" {
+		return "AWS::IAM::InstanceProfile"
+	}
+	return ""
+}
+
 // UndeletableInUse returns the types whose resources AWS refuses to delete while a property of another resource names them. The caller
 // must not change the result.
 func UndeletableInUse() []string { return undeletableInUse }

@@ -18,13 +18,17 @@ var lastNoun = lazy.Regexp(`[A-Z][a-z]+$|[A-Z]+$`)
 
 // MayBeBlocked reports whether BlocksDelete can be true for a resource of a type.
 func MayBeBlocked(typeName string) bool {
-	return resourcetype.Of(typeName).Network.AttachesGateway || slices.Contains(resourcetype.UndeletableInUse(), typeName)
+	return resourcetype.Of(typeName).Network.AttachesGateway || resourcetype.SoleBlocker(typeName) != "" ||
+		slices.Contains(resourcetype.UndeletableInUse(), typeName)
 }
 
 // BlocksDelete reports whether AWS refuses to delete r while user exists, as it does for the subnet group of a database. It compares
 // values and not dependencies, so the two may belong to different stacks.
 func BlocksDelete(user, r *state.Resource) (blocks bool) {
+	sole := resourcetype.SoleBlocker(r.ResourceType)
 	switch {
+	case sole != "" && sole != user.ResourceType:
+		return false
 	case !MayBeBlocked(r.ResourceType) || resourcetype.IsCustom(user.ResourceType):
 		return false
 	case resourcetype.Of(r.ResourceType).Network.AttachesGateway:
@@ -49,10 +53,10 @@ func BlocksDelete(user, r *state.Resource) (blocks bool) {
 }
 
 // MayBeNeeded reports whether Needs can be true for a resource of a type.
-func MayBeNeeded(typeName string) bool { return isSecret(typeName) || MayBeBlocked(typeName) }
+func MayBeNeeded(typeName string) bool { return IsSecret(typeName) || MayBeBlocked(typeName) }
 
-// isSecret reports whether a dynamic reference can read a value from a resource that the template could not give it again.
-func isSecret(typeName string) bool {
+// IsSecret reports whether a dynamic reference can read a value from a resource that the template could not give it again.
+func IsSecret(typeName string) bool {
 	facts := resourcetype.Of(typeName)
 	return facts.ReadByName && !facts.ValueInTemplate
 }
@@ -60,5 +64,5 @@ func isSecret(typeName string) bool {
 // Needs reports whether r has to stay as long as user does. Either user blocks its delete, or r is a secret to which user has a dynamic
 // reference, such as the password of a database.
 func Needs(user, r *state.Resource) bool {
-	return BlocksDelete(user, r) || (isSecret(r.ResourceType) && Resolves(user.Properties, Names(r)))
+	return BlocksDelete(user, r) || (IsSecret(r.ResourceType) && Resolves(user.Properties, Names(r)))
 }

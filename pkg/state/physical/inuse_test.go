@@ -20,6 +20,8 @@ func TestOnlyAUseThatAWSEnforcesBlocksADelete(t *testing.T) {
 		"a tag":                     {"AWS::EC2::VPC", "vpc-1", "AWS::S3::Bucket", values{"Tags": []any{values{"Key": "k", "Value": "vpc-1"}}}, false},
 		"a parameter":               {"AWS::EC2::VPC", "vpc-1", "AWS::SSM::Parameter", values{"Value": "vpc-1"}, false},
 		"a function's log group":    {"AWS::Lambda::Function", "f", "AWS::Logs::LogGroup", values{"LogGroupName": "/aws/lambda/f"}, false},
+		"a role in a profile":       {"AWS::IAM::Role", "web", "AWS::IAM::InstanceProfile", values{"Roles": []any{"web"}}, true},
+		"a role with a policy":      {"AWS::IAM::Role", "web", "AWS::IAM::Policy", values{"Roles": []any{"web"}}, false},
 		"a public database":         {"AWS::EC2::VPCGatewayAttachment", "IGW|vpc-1", "AWS::RDS::DBInstance", values{"PubliclyAccessible": true}, true},
 		"a private database":        {"AWS::EC2::VPCGatewayAttachment", "IGW|vpc-1", "AWS::RDS::DBInstance", values{"PubliclyAccessible": false}, false},
 	} {

@@ -188,6 +188,7 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 	}
 	ws.invalidateDigests(op)
 	ws.noteRefusedDelete(op, before)
+	ws.noteStripped(op, before)
 	if op.Action == string(plan.ActionUpdate) && op.After != nil && !op.Unfinished { // A retry has to start from the same entry.
 		ws.applyWrite(op, planned, before, after, again || foreign)
 		return nil
