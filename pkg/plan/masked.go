@@ -47,6 +47,9 @@ type Secrets map[string]string
 // because a "~" is escaped there.
 const SealedValues = "~values"
 
+// SealedAttributes is the path under which Secrets has the encrypted attributes of a custom resource.
+const SealedAttributes = "@"
+
 // Places returns the digests of the properties.
 func (s Secrets) Places() map[string]string {
 	places := maps.Clone(s)
@@ -69,4 +72,9 @@ func (r *replay) lostSecret(was, needed *state.Resource) string {
 func (r *replay) restoresSecret(was, current *state.Resource) bool {
 	earlier := r.in.Secrets[was]
 	return earlier != nil && !maps.Equal(earlier.Places(), r.in.Secrets[current].Places())
+}
+
+// mayKeepSecret reports whether a secret may have changed since the entry was, and the rollback lacks its earlier value.
+func (r *replay) mayKeepSecret(was *state.Resource) bool {
+	return r.lostSecret(was, was) != "" && !r.in.SameSecrets[was]
 }

@@ -19,6 +19,8 @@ type Outcome struct {
 	Gone bool
 	// Stateful is true if the replaced resource stored data.
 	Stateful bool
+	// SameHiddenSlots is true if a replacement has the slots of the old resource, and a NoEcho value hides that in Entries.
+	SameHiddenSlots bool
 	// UpdateReplacePolicy is the policy of the replacement.
 	UpdateReplacePolicy string
 	// Entries has the resource's entries from before and after the operation. Either may be nil.
@@ -82,7 +84,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			old = oldMissing
 		case op.Action == ActionReplace && op.DeleteFirst:
 			old = oldConflicts
-		case op.Action == ActionReplace && (done[op.LogicalID+OldSuffix].Succeeded || overwrites(o.Entries[1], o.Entries[0])):
+		case op.Action == ActionReplace && (done[op.LogicalID+OldSuffix].Succeeded || o.SameHiddenSlots || overwrites(o.Entries[1], o.Entries[0])):
 			old = oldGone
 		}
 		if old != oldExists && o.Stateful {

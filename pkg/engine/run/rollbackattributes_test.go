@@ -145,17 +145,19 @@ func TestARollbackKeepsTheAttributesThatAHandlerDoesNotReturnAgain(t *testing.T)
 }
 
 func TestARollbackKeepsASecretAttributeSecret(t *testing.T) {
-	w := secretWorld(t)
-	respondsOnlyToCreate(w, true, object{"Address": firstPassword}, nil)
-	w.succeeded(w.deploy(lookedUp("1")))
-	rollBack(w, lookedUp("2"), false)
-	concealed(w)
-	w.cloud.forget()
-	next := lookedUp("1")
-	next["Resources"].(object)["B"] = showing(att("C", "Address"))
-	w.succeeded(w.deploy(next), calls("create B"))
-	w.has("B", "DisplayName", firstPassword)
-	concealed(w)
+	for _, later := range []bool{false, true} {
+		w := secretWorld(t)
+		respondsOnlyToCreate(w, true, object{"Address": firstPassword}, nil)
+		w.succeeded(w.deploy(lookedUp("1")))
+		rollBack(w, lookedUp("2"), later)
+		concealed(w)
+		w.cloud.forget()
+		next := lookedUp("1")
+		next["Resources"].(object)["B"] = showing(att("C", "Address"))
+		w.succeeded(w.deploy(next), calls("create B"))
+		w.has("B", "DisplayName", firstPassword)
+		concealed(w)
+	}
 }
 
 func TestTheErrorForALostAttributeNamesTheWayOut(t *testing.T) {

@@ -78,6 +78,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	op.Writes = p.Writes
 	op.Recreated = p.Recreated
 	op.Unstable = p.Unstable
+	p.NotInForce = p.NotInForce.And(e.Sealing.OtherThanEarlier(ctx, input))
 	op.NotInForce = p.NotInForce
 	if input.Operation.Action == plan.ActionDelete {
 		op.After = nil

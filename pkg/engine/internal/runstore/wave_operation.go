@@ -137,6 +137,8 @@ type OperationInput struct {
 	// response lacks. EarlierSealed has the encrypted values of the secret ones, if they are still known.
 	Earlier       map[string]any `json:"earlier,omitempty"`
 	EarlierSealed string         `json:"earlierSealed,omitempty"`
+	// EarlierSent is set if the resource reads a secret that another stack of its family may not have reverted yet.
+	EarlierSent *EarlierSent `json:"earlierSent,omitempty"`
 	// SparesStore is true if the operation must send no Delete, because the handler would empty a store that stays.
 	SparesStore bool `json:"sparesStore,omitempty"`
 	// Written is when this deployment last wrote a resource that the operation refers to, or a role, a key or a policy. It is zero if
@@ -181,6 +183,14 @@ type OperationInput struct {
 	Substituted *Substitution `json:"-"`
 	// Sources are the hidden values that secret properties are built from. A service may quote one of them on its own.
 	Sources []any `json:"-"`
+}
+
+// EarlierSent identifies the values that some dynamic references of a resource had before the deploy that is rolled back.
+type EarlierSent struct {
+	// PhysicalID is that of the resource then, because the digests depend on it.
+	PhysicalID string `json:"physicalId"`
+	// Digests has their state.ResourceExtensions.SentSecrets by path. A digest that was not recorded is "".
+	Digests map[string]string `json:"digests"`
 }
 
 // Resend says what an operation does about a resource that refers to a recreated one.

@@ -49,8 +49,8 @@ type StackTurn struct {
 	rollbackWaits map[stability.Node]bool
 	// unfinished has the result of unreverted during a rollback. It is computed on first use, in each round of advance.
 	unfinished []string
-	// related has the result of relatedOrphans. It is computed on first use.
-	related []state.Orphan
+	// related has the result of relatedStates. It is computed on first use.
+	related []*state.Record
 	// unrestored has the results of unrestoredIn for other runs, by run ID. unrestoredAbove has those for the stack's ancestors.
 	unrestored      map[string][]leftValue
 	unrestoredAbove []leftValue

@@ -35,7 +35,11 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 		return kept, err
 	}
 	if planned.Action == plan.ActionDelete {
-		if s.stillOwned(planned, current) {
+		held, err := s.hiddenSlotStillHeld(ctx, planned, current)
+		if err != nil {
+			return false, err
+		}
+		if held || s.stillOwned(planned, current) {
 			return true, s.end(ctx, planned, codes.Unchanged, current, nil)
 		}
 		return s.beginDelete(ctx, planned, current)
@@ -109,6 +113,7 @@ func (s *StackTurn) beginDelete(ctx context.Context, planned plan.Operation, cur
 func (s *StackTurn) end(ctx context.Context, planned plan.Operation, code string, before, after *state.Resource) error {
 	op := s.Ended(planned, runlog.OpSucceeded, "")
 	op.Unsent = s.inputs[planned.ID].Resend.Unsent
+	op.NotInForce = s.inputs[planned.ID].Unrestored
 	op.Unstable = unfinished.Of(after) != nil
 	if code == codes.Unchanged {
 		op.Code = code

@@ -89,14 +89,21 @@ func (s *StackTurn) keep(ctx context.Context, planned plan.Operation, current *s
 	return nil
 }
 
-// relatedOrphans returns the orphans of the other stacks that have the same outermost stack. It lists the states, because a parent no
-// longer names a nested stack whose creation was rolled back. A state that can't be read is left out: the delete is then sent, and AWS
-// refuses it if the resource is in use.
-func (s *StackTurn) relatedOrphans(ctx context.Context) []state.Orphan {
+// relatedOrphans returns the orphans of relatedStates. If one is missed, the delete is sent, and AWS refuses it if the resource is in use.
+func (s *StackTurn) relatedOrphans(ctx context.Context) (orphans []state.Orphan) {
+	for _, rec := range s.relatedStates(ctx) {
+		orphans = append(orphans, rec.Orphans...)
+	}
+	return orphans
+}
+
+// relatedStates returns the states of the other stacks that have the same outermost stack. It lists the states, because a parent no
+// longer names a nested stack whose creation was rolled back. A state that can't be read is left out.
+func (s *StackTurn) relatedStates(ctx context.Context) []*state.Record {
 	if s.related != nil {
 		return s.related
 	}
-	s.related = []state.Orphan{}
+	s.related = []*state.Record{}
 	own := s.Header.Stack
 	outermost := state.OutermostStack(own.Name)
 	if own.Name == outermost && !slices.ContainsFunc(s.File.Plan.Operations, isOnStack) && !s.replaysStack() {
@@ -108,7 +115,7 @@ func (s *StackTurn) relatedOrphans(ctx context.Context) []state.Orphan {
 			continue
 		}
 		if rec, err := s.Writer.States.Of(at).Look(ctx); err == nil {
-			s.related = append(s.related, rec.Orphans...)
+			s.related = append(s.related, rec)
 		}
 	}
 	return s.related

@@ -172,11 +172,19 @@ func (s *StackTurn) resendInRollback(ctx context.Context, planned plan.Operation
 	if same && planned.Action == plan.ActionUpdate && (followUp || (stale && !in.Nested() && in.Former == nil && in.Restores == nil)) {
 		in.Operation.Action = plan.ActionRecord
 	}
-	if followUp && (stale || !same) && plan.Unrestorable(before) != "" {
-		in.Restore(before)
-		postponeResend(in, planned, reasonSecret)
-		return nil
+
+	// Neither a follow-up nor a change of the entry has its secrets yet, because they usually send nothing.
+	maySend := (followUp && (stale || !same)) || (planned.Action == plan.ActionRecord && stale)
+	if maySend && plan.Unrestorable(before) != "" {
+		if err := s.Sealing.RestoreValues(ctx, in, in.Stored); err != nil {
+			return err
+		}
+		if plan.MaskedPath(in.Properties) != "" {
+			postponeResend(in, planned, reasonSecret)
+			return nil
+		}
 	}
+
 	if err := s.resendStale(ctx, planned, in, before); err != nil {
 		return err
 	}
@@ -188,7 +196,7 @@ func (s *StackTurn) resendInRollback(ctx context.Context, planned plan.Operation
 		return nil
 	}
 	t, _ := s.File.Facts.Types.Lookup(planned.Type)
-	if action, _ := diff.Reassess(t, planned.Type, before.Properties, in.Properties); action == diff.ActionReplace {
+	if action, _ := diff.Reassess(t, planned.Type, before.Properties, in.Recordable()); action == diff.ActionReplace {
 		postponeResend(in, planned, "it has to be replaced to refer to the new resource")
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -22,6 +23,13 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 		outcome, err := workingstate.OutcomeOf(op)
 		if err != nil {
 			return err
+		}
+		if op.Action == string(plan.ActionReplace) {
+			old := secrets.Entry{Resource: outcome.Entries[0], Secrets: workingstate.SecretsIn(s.File.Masked, op.LogicalID)}
+			replacement := secrets.Entry{Resource: outcome.Entries[1], Secrets: op.Masked}
+			if outcome.SameHiddenSlots, err = s.Sealing.SameHiddenSlots(ctx, s.Header.Stack, old, replacement); err != nil {
+				return err
+			}
 		}
 		done[id] = outcome
 	}
@@ -67,7 +75,12 @@ func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *r
 		return err
 	}
 	takeOverRevert(in, s.before(planned))
-	return nil
+
+	was, err := workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
+	if was != nil {
+		s.noteSecretsAtRisk(ctx, in, was)
+	}
+	return err
 }
 
 // restoreInput gives a rollback operation the properties that the resource had before the run. If the update to revert

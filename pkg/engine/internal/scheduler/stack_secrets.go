@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // restoreSecrets fills in the secrets of an operation that reverts another one.
@@ -25,19 +26,30 @@ func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *ru
 	in.EarlierSealed = secrets.SealedAttributes(s.File.Masked, in.Operation.LogicalID)
 	prefix := in.Operation.LogicalID + "."
 	hasDigest := slices.ContainsFunc(slices.Collect(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) })
-	if !hasDigest && plan.MaskedPath(in.Properties) == "" {
+	if (!hasDigest && plan.MaskedPath(in.Properties) == "") || in.Operation.Action == plan.ActionRecord {
 		return nil
 	}
 	forward, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID)
 	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
 		return err
 	}
-	if err := s.Sealing.RestoreValues(ctx, in, workingstate.SecretsIn(s.File.Masked, in.Operation.LogicalID)); err != nil {
+
+	earlier := workingstate.SecretsIn(s.File.Masked, in.Operation.LogicalID)
+	if err := s.Sealing.RestoreValues(ctx, in, earlier); err != nil {
 		return err
 	}
 	if err := secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(undone)); err != nil {
 		return err
 	}
+	if err := s.restoreFromAttributes(ctx, in); err != nil {
+		return err
+	}
+	secrets.NoteUnrestored(in, forward, earlier)
+	return nil
+}
+
+// restoreFromAttributes gives a revert the values that its places had from the sealed attributes of the stack's custom resources.
+func (s *StackTurn) restoreFromAttributes(ctx context.Context, in *runstore.OperationInput) error {
 	if in.Secrets == nil || in.Nested() || len(s.withSecrets) == 0 {
 		return nil
 	}
@@ -119,7 +131,7 @@ func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *
 	in.RestoreLive(entry.Before, entry.Overwritten)
 	in.Attempted = entry.Attempted
 	in.EarlierSealed = secrets.SealedAttributes(s.File.Masked, entry.LogicalID)
-	if plan.MaskedPath(entry.Before.Properties) == "" {
+	if plan.MaskedPath(entry.Before.Properties) == "" || in.Operation.Action == plan.ActionRecord {
 		return nil
 	}
 	op, err := s.Runs.Op(ctx, s.File.Of, entry.LogicalID)
@@ -130,21 +142,51 @@ func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *
 	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
 		return err
 	}
-	if err := s.Sealing.RestoreValues(ctx, in, workingstate.SecretsIn(s.File.Masked, entry.LogicalID)); err != nil {
+
+	earlier := workingstate.SecretsIn(s.File.Masked, entry.LogicalID)
+	if err := s.Sealing.RestoreValues(ctx, in, earlier); err != nil {
 		return err
 	}
-	return secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(op))
+	if err := secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(op)); err != nil {
+		return err
+	}
+	secrets.NoteUnrestored(in, forward, earlier)
+	return nil
 }
 
 // replayInput fills in the input of an operation that reverts an entry of the rollback journal, whose run has ended.
 func (s *StackTurn) replayInput(ctx context.Context, entry plan.Undone, in *runstore.OperationInput) error {
-	if err := in.RestoreUndone(entry); err != nil {
+	if err := in.RestoreUndone(entry); err != nil || in.Operation.Action == plan.ActionRecord {
 		return err
 	}
+
+	in.EarlierSealed = entry.Secrets[plan.SealedAttributes]
 	if err := s.Sealing.RestoreValues(ctx, in, entry.Secrets); err != nil {
 		return err
 	}
 	return in.CheckRestored(entry)
+}
+
+// noteSecretsAtRisk tells a revert which secrets of the entry was it may not restore.
+func (s *StackTurn) noteSecretsAtRisk(ctx context.Context, in *runstore.OperationInput, was *state.Resource) {
+	if entry, _ := s.File.Undone(in.Operation); entry.KeepsSecret {
+		property, _, _ := strings.Cut(plan.Unrestorable(was), ".")
+		in.Unrestored = in.Unrestored.And(secrets.UnknownEarlierValue(property))
+	}
+	if in.Nested() || !secret.HasReference(was.Properties) {
+		return
+	}
+
+	// Within a stack, a secret is reverted before its readers. The stacks of a family revert themselves in another order.
+	var names []string
+	for _, rec := range s.relatedStates(ctx) {
+		for _, r := range rec.Resources {
+			if physical.IsSecret(r.ResourceType) {
+				names = append(names, physical.Names(r)...)
+			}
+		}
+	}
+	in.EarlierSent = secrets.SentFrom(was, names)
 }
 
 // opsWithSecrets returns the operations whose responses had secret attributes.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -19,6 +20,19 @@ func (s *StackTurn) slotStillHeld(planned plan.Operation, deleted *state.Resourc
 	return deleted != nil && planner.SlotStillHeld(s.Header.Stack.Region, s.working.Record, deleted, func(id string) bool {
 		return s.stays(id, planned.Phase)
 	})
+}
+
+// hiddenSlotStillHeld is slotStillHeld for a replacement that a rollback removes, if a NoEcho value hides its slots.
+func (s *StackTurn) hiddenSlotStillHeld(ctx context.Context, planned plan.Operation, deleted *state.Resource) (bool, error) {
+	id := planned.LogicalID
+	if plan.RoleOf(planned.ID) != (plan.Role{Old: true, Undo: true}) {
+		return false, nil
+	}
+
+	successor := s.working.Record.Resources[id]
+	return s.Sealing.SameHiddenSlots(ctx, s.Header.Stack,
+		secrets.Entry{Resource: deleted, Secrets: s.working.SecretsOf(id, deleted)},
+		secrets.Entry{Resource: successor, Secrets: s.working.SecretsOf(id, successor)})
 }
 
 // stays reports whether a phase of the run keeps the resource with a logical ID.

@@ -10,6 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -23,11 +25,7 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 	for _, text := range slices.Sorted(maps.Keys(before)) {
 		path := secret.ParsePath(text)
 		value, there := jsonvalue.At(in.Properties, path)
-		isRestored := jsonvalue.Any(value, func(leaf any) bool {
-			_, hidden := leaf.(secret.Hidden)
-			return hidden
-		})
-		if !there || isRestored {
+		if !there || isHidden(value) {
 			continue
 		}
 		sent, ok := jsonvalue.At(forward.Properties, path)
@@ -49,14 +47,53 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 		}
 		in.Properties = jsonvalue.ReplaceIn(in.Properties, path, sent)
 		digest := forward.Secrets.Masked[text]
-		if succeeded || digest == before[text] {
+		switch {
+		case in.Nested() && digest != before[text]:
+			digest = before[text] // A nested stack restores its own values.
+		case succeeded || digest == before[text]:
 			in.Secrets.Same = append(in.Secrets.Same, path)
-		} else {
+		default:
 			digest = workingstate.UnknownDigest // the rollback starts from what was attempted, so it may not send the value
 		}
 		in.Secrets.Masked[text] = digest
 	}
 	return nil
+}
+
+// NoteUnrestored adds to in.Unrestored the places that the forward operation has changed, and that nothing has given their earlier values.
+// old has the digests that the resource had before the run.
+func NoteUnrestored(in *runstore.OperationInput, forward runstore.OperationInput, old plan.Secrets) {
+	if in.Secrets == nil || forward.Secrets == nil || in.Nested() {
+		return
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(in.Secrets.Masked)) {
+		path := secret.ParsePath(key)
+		value, _ := jsonvalue.At(in.Properties, path)
+		isRestored := isHidden(value) || (key == resourcetype.LiteralSecret && in.RestoresByVersion())
+		isKept := slices.ContainsFunc(forward.Secrets.Same, func(p jsonvalue.Path) bool { return p.Key() == key })
+		hasSameDigest := old[key] != "" && forward.Secrets.Masked[key] == old[key]
+		if !isRestored && !isKept && !hasSameDigest {
+			in.Unrestored = in.Unrestored.And(UnknownEarlierValue(path[0]))
+		}
+	}
+}
+
+// UnknownEarlierValue describes a top-level property that may keep the secret of the deploy that is rolled back.
+func UnknownEarlierValue(property string) *provider.NotInForce {
+	return &provider.NotInForce{
+		Properties: []string{property},
+		Reason:     "its earlier secret is unknown, so it may keep that of the failed deploy",
+		Next:       "Deploy the previous version of the app, and pass the earlier values of its NoEcho parameters.",
+	}
+}
+
+// isHidden reports whether a value has a secret that is not in the vault yet.
+func isHidden(value any) bool {
+	return jsonvalue.Any(value, func(leaf any) bool {
+		_, hidden := leaf.(secret.Hidden)
+		return hidden
+	})
 }
 
 // digestsBefore returns the digests that the secrets of a rollback operation had before the run, by path. The sidecar has none after

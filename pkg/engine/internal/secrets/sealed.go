@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -23,7 +24,7 @@ import (
 
 // sealedPath is the path under which the sidecar has the encrypted NoEcho attributes of a custom resource. They are stored among the
 // resource's digests, so whatever replaces, moves or drops those does the same to them. That includes the releases that can't read them.
-const sealedPath = "@"
+const sealedPath = plan.SealedAttributes
 
 // sealedContext binds encrypted attributes to their stack.
 func sealedContext(s addrs.StackRef) string {

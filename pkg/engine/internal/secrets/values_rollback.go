@@ -16,8 +16,14 @@ import (
 
 // Restorable reports whether earlier, which the sidecar has about the entry was, has a value for each of its secrets.
 func (vault Vault) Restorable(ctx context.Context, s addrs.StackRef, was *state.Resource, earlier plan.Secrets) (bool, error) {
-	all, err := vault.openValues(ctx, s, earlier)
-	return plan.MaskedPath(all.current(earlier).fitting(was.Properties).into(was.Properties)) == "", err
+	properties, err := vault.withValues(ctx, s, was.Properties, earlier)
+	return plan.MaskedPath(properties) == "", err
+}
+
+// withValues returns properties with the known values of their places, in clear text. stored is what the sidecar has about them.
+func (vault Vault) withValues(ctx context.Context, s addrs.StackRef, properties map[string]any, stored plan.Secrets) (map[string]any, error) {
+	all, err := vault.openValues(ctx, s, stored)
+	return all.current(stored).fitting(properties).into(properties), err
 }
 
 // RestoreValues gives a rollback operation the sealed values of the entry that it returns to. earlier is what the sidecar had about that

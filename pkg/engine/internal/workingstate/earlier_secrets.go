@@ -101,11 +101,16 @@ func (ws *State) secretsForReplay(journal *state.Journal, restorable Restorable)
 	all := map[*state.Resource]plan.Secrets{}
 	for _, seg := range journal.Segments {
 		for was, id := range earlierEntries(seg) {
-			if plan.Unrestorable(was) == "" {
+			earlier := SecretsIn(ws.Masked, earlierPrefixOf(seg.RunID)+id)
+			if was == nil || (plan.Unrestorable(was) == "" && earlier[plan.SealedAttributes] == "") {
 				continue
 			}
 
-			earlier := SecretsIn(ws.Masked, earlierPrefixOf(seg.RunID)+id)
+			// The failed deploy may be the first that has sealed the values. Those that it has not changed have their earlier digests.
+			if sealed := ws.Masked[id+"."+plan.SealedValues]; earlier[plan.SealedValues] == "" && sealed != "" {
+				earlier[plan.SealedValues] = sealed
+			}
+
 			complete, err := restorable(was, earlier)
 			if err != nil {
 				return nil, err
@@ -120,6 +125,23 @@ func (ws *State) secretsForReplay(journal *state.Journal, restorable Restorable)
 		}
 	}
 	return all, nil
+}
+
+// sameSecrets returns plan.ReplayInput.SameSecrets.
+func (ws *State) sameSecrets(journal *state.Journal) map[*state.Resource]bool {
+	same := map[*state.Resource]bool{}
+	for _, seg := range journal.Segments {
+		for was, id := range earlierEntries(seg) {
+			if plan.Unrestorable(was) == "" {
+				continue
+			}
+
+			earlier := SecretsIn(ws.Masked, earlierPrefixOf(seg.RunID)+id)
+			_, kept := earlier[earlierMark]
+			same[was] = kept && maps.Equal(earlier.Places(), SecretsIn(ws.Masked, id).Places())
+		}
+	}
+	return same
 }
 
 // earlierEntries returns the logical IDs of the entries from which a segment's operations have started.

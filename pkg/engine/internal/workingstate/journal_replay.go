@@ -55,7 +55,7 @@ func (j Journal) Replay(
 	}
 	replay = plan.BuildReplay(plan.ReplayInput{
 		Journal: journal, Record: ws.Persisted, Leftovers: ws.leftoversForReplay(), Reused: ws.reusedIn(journal), Lives: lives, Secrets: secrets,
-		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
+		SameSecrets: ws.sameSecrets(journal), RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
 	ws.markRevertedFailures(replay, journal)
 	return replay, etag, replayWarnings(replay), mergeOverwritten(replay, journal)

@@ -66,11 +66,6 @@ var exemptions = []exemption{
 		"The value of the version that the rollback has restored counts as unknown.",
 		[]string{`previous properties: [SecretString] is "***"`},
 	},
-	{
-		"wafv2-webaclassociation", onlyNoEcho, "rollback of a replacement",
-		"The rollback can't see that both associations have one slot.",
-		[]string{`the requests are ["create" "delete"], want ["create" "create"]`},
-	},
 }
 
 // exemptionOf returns the exemption of a step. Without one it returns the zero value, which explains nothing.
