@@ -32,7 +32,7 @@
 //  6. Other stacks. [Relay] passes secret outputs through the vault to the other stacks of the deployment.
 //  7. Rollback. [Vault.RestoreValues] sends the sealed values from before the run. For a place without one, [RestoreForRollback] reuses
 //     what the forward operation was sent, and [Places.RestoreAttributes] uses the sealed attributes. A Secrets Manager secret returns to
-//     its earlier version.
+//     its earlier version. [NoteUnrestored] and [Vault.OtherThanEarlier] report the secrets that a revert does not restore.
 //  8. The end. When the root run ends, the engine purges its vault and calls [Resolvers.Forget]. Only "***", the digests and the
 //     sealed values and attributes remain.
 //  9. Later reads. Commands such as drift have no vault entry, so a [Redactor] redacts a live resource at the positions where its state
