@@ -86,16 +86,29 @@ func isSameWorkload(a, b *liveResource) bool {
 // leavesWithItsUse reports whether a run may delete a service, and so may delete what it uses at the same time. Only a dependency orders two
 // deletes, so that is accepted if no dependency shows the use.
 func (in *incident) leavesWithItsUse(runID string, user *liveResource) bool {
-	isHidden := slices.ContainsFunc(in.tiers, func(t *tier) bool {
-		return t.use != byReference && strings.HasPrefix(user.owner, t.stack.name+"/"+workloadID)
-	})
-	if in.story != nil {
-		isHidden = in.story.use == byText
-	}
-	if !isHidden {
+	if !in.hasHiddenUse(user) {
 		return false
 	}
 
-	destroys := in.requestOf(in.requestOf(runID).Root).Command == runlog.CommandDestroy
-	return destroys || !user.health.established
+	root := in.requestOf(runID).Root
+	for _, t := range in.clouds[home].live {
+		isSuccessor := t != user && isSameWorkload(t, user) && t.createdAt.After(user.createdAt)
+		if isSuccessor && t.health.writtenBy == root && t.health.ready(in.s.time()) {
+			return true // The stored state may still have the replaced service.
+		}
+	}
+	return in.requestOf(root).Command == runlog.CommandDestroy || !user.health.established
+}
+
+// hasHiddenUse reports whether a workload may use a configuration on which it does not depend. A story deletes its service only at the end,
+// when each reference is current.
+func (in *incident) hasHiddenUse(user *liveResource) bool {
+	if in.story != nil {
+		return in.story.use == byText
+	}
+
+	return slices.ContainsFunc(in.tiers, func(t *tier) bool {
+		refers := t.use == byReference || t.use == afterNewID
+		return !refers && strings.HasPrefix(user.owner, t.stack.name+"/"+workloadID)
+	})
 }
