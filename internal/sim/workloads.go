@@ -21,8 +21,9 @@ const (
 	groupType = "AWS::AutoScaling::AutoScalingGroup"
 )
 
+// The text of a service is not in its tags, because a change of those starts no tasks.
 var workloadKinds = []kind{
-	{name: serviceType, text: "Tags", createOnly: "Role", route: provider.RouteSDK, attribute: "ServiceArn"},
+	{name: serviceType, text: "PlatformVersion", createOnly: "Role", route: provider.RouteSDK, attribute: "ServiceArn"},
 	{name: streamType, text: "Tags", route: provider.RouteSDK, attribute: "Arn"},
 	{name: groupType, text: "Tags", route: provider.RouteSDK, attribute: "AutoScalingGroupARN"},
 }
