@@ -111,7 +111,7 @@ func (in *incident) checkResult(h runlog.Header) {
 		switch {
 		case h.Command == runlog.CommandRollback && !t.health.accepted:
 			in.violate(rollbackReverts, "run %s leaves %s as %q", h.RunID, t.id, textOf(t.typ, t.props))
-		case h.Command != runlog.CommandDeploy:
+		case h.Command != runlog.CommandDeploy, in.hasNewID(t):
 		case noWait && in.isNamedByStack(h, stack, id):
 			t.health.accepted = true
 			in.recordSituation(waitSkipped)

@@ -56,6 +56,10 @@ func (in *incident) checkPlan(runID string) {
 
 // isTroubled reports whether a resource was unfinished or failing when a run began, or is a nested stack with such a resource.
 func (in *incident) isTroubled(h runlog.Header, stack, logicalID string) bool {
+	if in.hasUnfinishedOld(stack, logicalID) {
+		return true
+	}
+
 	entry := in.entries(stack)[logicalID]
 	if entry == nil {
 		return false
@@ -78,6 +82,14 @@ func (in *incident) isTroubled(h runlog.Header, stack, logicalID string) bool {
 		return true
 	}
 	return t != nil && (t.health.unfinished || t.health.crashing || t.health.repairedAt.After(h.CreatedAt.Add(-maxSkew)))
+}
+
+// hasUnfinishedOld reports whether a logical ID has an unfinished resource on the cleanup list, which a deploy may use again.
+func (in *incident) hasUnfinishedOld(stack, logicalID string) bool {
+	sidecar, _, err := in.states.LoadSidecar(context.Background(), stack, region)
+	return err == nil && slices.ContainsFunc(sidecar.Cleanup, func(old state.OldHalf) bool {
+		return old.LogicalID == logicalID && unfinished.Of(old.Resource) != nil
+	})
 }
 
 // hasOverlapped reports whether another deployment has worked on a run's stack since its own deployment began. A deployment plans its nested

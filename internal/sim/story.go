@@ -196,7 +196,8 @@ func (in *incident) playStory() {
 // stack. The last resource of a nested stack reads that parameter.
 func (in *incident) checkOut(c commit) {
 	all := in.all()
-	holder, host := all[0], all[len(all)-1]
+	holder := all[0]
+	host := all[len(all)-1]
 	if in.story.use == fromNestedStack {
 		holder, host = host, holder
 	}

@@ -44,6 +44,10 @@ func TestStoriesThatHaveShownBugs(t *testing.T) {
 			"a rollback waits for a service that drops an import", 1607,
 			story{shape{byImport, replacedConfig}, true, [3]storyMove{failingFix, previousCommit, sameAgain}},
 		},
+		{
+			"a parent keeps what the old tasks of a nested service use", 1,
+			story{shape{fromParent, switchedConfig}, false, [3]storyMove{crashWithNewConfig, sameAgain, previousCommit}},
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if r := play(t, tt.seed, Options{scenario: tt.story.prepare}); r.Violation != "" {

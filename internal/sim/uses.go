@@ -83,6 +83,17 @@ func isSameWorkload(a, b *liveResource) bool {
 	return strings.TrimRight(a.owner, digits) == strings.TrimRight(b.owner, digits)
 }
 
+// hasNewID reports whether a workload has been created again under another logical ID. It stays in the state until its delete, which a
+// successful deploy may defer or postpone.
+func (in *incident) hasNewID(old *liveResource) bool {
+	for _, t := range in.clouds[home].live {
+		if t.owner != old.owner && isSameWorkload(t, old) && t.createdAt.After(old.createdAt) && !t.remnant {
+			return true
+		}
+	}
+	return false
+}
+
 // leavesWithItsUse reports whether a run may delete a service, and so may delete what it uses at the same time. Only a dependency orders two
 // deletes, so that is accepted if no dependency shows the use.
 func (in *incident) leavesWithItsUse(runID string, user *liveResource) bool {
