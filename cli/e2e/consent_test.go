@@ -107,7 +107,9 @@ func TestAPlanThatAnEarlierReleaseHasSavedIsConsentToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file.Plan[0].Losses = nil // Release 0.11.0 marked no losses.
+	// Release 0.11.0 marked no losses, and wrote no digest.
+	file.Plan[0].Losses = nil
+	file.Digest = ""
 	body, err := json.Marshal(file)
 	if err != nil {
 		t.Fatal(err)
