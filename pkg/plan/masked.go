@@ -78,3 +78,17 @@ func (r *replay) restoresSecret(was, current *state.Resource) bool {
 func (r *replay) mayKeepSecret(was *state.Resource) bool {
 	return r.lostSecret(was, was) != "" && !r.in.SameSecrets[was]
 }
+
+// keepSecret plans the revert of an update that may have changed nothing but a secret, whose earlier value is unknown. The change is not
+// Irreversible, because the rest of the rollback ends as usual, and the operation itself reports what it has not restored.
+func (r *replay) keepSecret(segment int, undone Undone, policy string) {
+	undone.Action = ActionRecord
+	undone.KeepsSecret = true
+	r.planRevert(segment, undone, policy, oldExists, "")
+	r.now[undone.LogicalID] = undone.Before
+
+	r.out.Entries = append(r.out.Entries, Entry{
+		Segment: segment, LogicalID: undone.LogicalID, Type: undone.Type, Fate: EntryLost,
+		Reason: "if the deploy has changed the secret in " + Unrestorable(undone.Before) + ", the resource keeps the new value",
+	})
+}
