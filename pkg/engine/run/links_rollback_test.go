@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -95,5 +96,44 @@ func TestAPolicyCantMoveIntoOneOfItsRolesUnderItsName(t *testing.T) {
 		w.failed(w.deployAll(at(namedRole("a", "p"), rest)...), says("a policy of Policy can't move into A"), calls())
 
 		w.succeeded(w.deployAll(at(namedRole("a", "own"), rest)...))
+	}
+}
+
+func TestTheRollbackOfAStackAloneLeavesALinkThatAnotherStackHas(t *testing.T) {
+	for _, name := range []string{"a membership", "an inline policy", "a subscription", "a rule"} {
+		for _, shared := range []bool{true, false} {
+			k := linkKinds()[name]
+			w := newWorld(t, name, ", shared: ", shared)
+			exists := w.watchLink(k)
+			w.succeeded(w.deployAll(k.app(false)...))
+			if shared {
+				w.succeeded(w.deployAll(k.app(false, k.places()[3])...))
+			}
+
+			h := w.failed(w.deployAll(k.app(true, k.places()[0])[0]))
+
+			same(w, "the rollback", runlog.RollbackComplete, w.runOfStack(h, "Base").Rollback)
+			same(w, "the link exists", shared, *exists)
+		}
+	}
+}
+
+func TestARollbackIsIncompleteIfTheDeployHasOverwrittenAPolicyOfAnotherStack(t *testing.T) {
+	k := linkKinds()["an inline policy"]
+	other := object{"Version": "2012-10-17", "Statement": []any{object{"Effect": "Allow", "Action": "s3:PutObject", "Resource": "*"}}}
+	changed := inlineOrSeparate(k.ends["A"].(object), "Policies", "AWS::IAM::RolePolicy", "RoleName", object{"PolicyName": "p", "PolicyDocument": other})
+	for _, later := range []bool{false, true} {
+		w := newWorld(t, "later: ", later)
+		exists := w.watchLink(k)
+		w.succeeded(w.deployAll(k.app(false, k.places()[3])...))
+
+		h := w.runOfStack(w.failed(w.deployApp(request.Options{NoRollback: later}, changed.app(true, changed.places()[0])[0])), "Base")
+		if later {
+			h = w.runOfStack(w.finish(w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "Base"}}})), "Base")
+		}
+
+		same(w, "something is not restored", true, h.NotAllRestored())
+		same(w, "the other policy is named", true, strings.Contains(string(encoded(h)), "Moved of stack Other"))
+		same(w, "the policy exists", true, *exists)
 	}
 }

@@ -2,10 +2,13 @@ package run_test
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -165,18 +168,29 @@ func TestARollbackIsIncompleteIfAReaderIsRevertedBeforeItsSecret(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct {
-		secretIn, readerIn string
-		length             string
-		complete           bool
+		secretIn, readerIn   string
+		length               string
+		complete, unreadable bool
 	}{
-		"the secret is nested":    {"App~Kid", "App", "30", false},
-		"the secret is unchanged": {"App~Kid", "App", "20", true},
-		"the reader is nested":    {"App", "App~Kid", "30", false},
-		"both are nested":         {"App~Kid", "App~Kid", "30", true},
+		"the secret is nested":    {"App~Kid", "App", "30", false, false},
+		"the secret is unchanged": {"App~Kid", "App", "20", true, false},
+		"the reader is nested":    {"App", "App~Kid", "30", false, false},
+		"both are nested":         {"App~Kid", "App~Kid", "30", true, false},
+
+		"the state of the secret can't be read":          {"App~Kid", "App", "30", false, true},
+		"the state of an unchanged secret can't be read": {"App~Kid", "App", "20", true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, source := valuesWorld(t)
+			var denied atomic.Bool // It is set from the failure until the reader is reverted.
+			w.base.Intercept = func(call intercept.Call, do func() error) error {
+				if denied.Load() && strings.Contains(call.Of, c.secretIn+"/") && strings.HasSuffix(call.Of, "/state.json") {
+					return errors.New("access denied")
+				}
+				return w.faults.call(call, do)
+			}
 			w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
+				denied.Store(c.unreadable && req.LogicalID == "Bad")
 				if generate, writes := req.Properties["GenerateSecretString"].(object); writes {
 					source.values["db"] = "generated-with-" + strings.Trim(string(encoded(generate["PasswordLength"])), `"`)
 				}

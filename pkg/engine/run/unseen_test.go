@@ -232,3 +232,57 @@ func TestARollbackWaitsForAServiceBeforeAnyDelete(t *testing.T) {
 
 	same(w, "the full waits", "update Service", waits.take())
 }
+
+// failWithoutRecord changes a service in a deploy that fails, and leaves the sidecars as 0.11.0 did.
+func (w *world) failWithoutRecord(layout func(w *world, service, other object) appStack) {
+	w.Helper()
+	w.succeeded(w.deployWaiting(provider.WaitFull, layout(w, runningImage("1"), unrelated())))
+
+	failing := layout(w, runningImage("2"), unrelated())
+	last := "Kid"
+	if failing.template["Resources"].(object)["Service"] != nil {
+		last = "Service"
+	}
+	w.failed(w.deployApp(request.Options{NoRollback: true}, failingLast(failing, last)))
+
+	for _, stack := range []string{"App", "App~Kid"} {
+		sidecar, etag, err := w.states.LoadSidecar(w.Context(), stack, region)
+		if state.IsNotFound(err) {
+			continue
+		}
+		must(sidecar, err)(w).Extensions.Unstable.SetOrClear(nil, false)
+		must(w.states.SaveSidecar(w.Context(), sidecar, etag))(w)
+	}
+	w.cloud.unstable = true
+}
+
+func TestAServiceThatOnlyTheJournalListsHasNotBeenSeenStable(t *testing.T) {
+	for name, layout := range layouts {
+		for _, deployBetween := range []bool{false, true} {
+			w := newWorld(t, name, ", with a deploy between: ", deployBetween)
+			recordFullWaits(w)
+			w.failWithoutRecord(layout)
+			if deployBetween { // It deletes the journal.
+				w.succeeded(w.deployAll(layout(w, runningImage("2"), unrelated())))
+			}
+
+			w.succeeded(w.deployAll(layout(w, runningImage("2"), nil)), hasLive("Unrelated", true))
+
+			w.cloud.unstable = false
+			w.succeeded(w.deployAll(layout(w, runningImage("2"), nil)), hasLive("Unrelated", false))
+		}
+	}
+}
+
+func TestFullWaitTakesOverTheWaitForAServiceThatOnlyTheJournalLists(t *testing.T) {
+	for name, layout := range layouts {
+		w := newWorld(t, name)
+		waits := recordFullWaits(w)
+		w.failWithoutRecord(layout)
+		waits.take()
+
+		w.succeeded(w.deployWaiting(provider.WaitFull, layout(w, runningImage("2"), nil)), hasLive("Unrelated", false))
+
+		same(w, "the service is awaited", true, strings.Contains(waits.take(), "update Service"))
+	}
+}

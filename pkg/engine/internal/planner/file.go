@@ -106,6 +106,9 @@ type File struct {
 	InUse map[string][]string `json:"inUse,omitempty"`
 	// Stable are the logical IDs of the resources that an earlier run has left unstable, and that the plan has read as stable.
 	Stable []string `json:"stable,omitempty"`
+	// Journaled are the logical IDs of the resources that count as unstable only because the rollback journal lists them. The run adds them
+	// to the sidecar, because it may delete the journal.
+	Journaled []string `json:"journaled,omitempty"`
 	// ConsentedDeletes are the deletes that lose data, and that the run has consent for. The sidecar keeps those that the run leaves undone.
 	ConsentedDeletes []state.ConsentedDelete `json:"consentedDeletes,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and

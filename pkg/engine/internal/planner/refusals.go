@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // checkDataLoss refuses the changes that would lose data, unless the user has allowed them.
@@ -148,8 +149,14 @@ func (c *planning) refuseProtected(next string) diag.Diagnostics {
 }
 
 // checkJournal refuses a run whose close could not read the rollback journal, to append to it or to delete it. A diff does neither.
+// It also notes what the plan needs from the journal, which saves a second read.
 func (c *planning) checkJournal(ctx context.Context) (diag.Diagnostics, error) {
-	_, _, err := c.States.Of(c.stack.State()).LoadJournal(ctx)
+	journal, _, err := c.States.Of(c.stack.State()).LoadJournal(ctx)
+	if err == nil && c.at.command == runlog.CommandDeploy {
+		c.plan.file.Journaled = c.working.UnstableIn(journal)
+		c.working.RememberUnstable(c.plan.file.Journaled)
+	}
+
 	c.lacksJournal = state.IsNotFound(err)
 	if c.lacksJournal || c.at.displayed {
 		return nil, nil

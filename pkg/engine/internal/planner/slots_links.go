@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -123,6 +124,27 @@ func (d *decision) sharesLink(h, other holding) bool {
 // LinkIsShared reports whether the plan has found that another resource declares a link of the resource with the given logical ID.
 func (f *File) LinkIsShared(account, logicalID string, l slot.Link) bool {
 	return !l.Secret && slices.Contains(f.SharedLinks[logicalID], keyOf(account, l.Slot))
+}
+
+// OwnersElsewhere returns those of the stored owners that declare a link in another stack than own. It omits an owner in the same family
+// that gains the link according to the planned owners, because the family is rolled back together.
+func OwnersElsewhere(own addrs.StackRef, l slot.Link, stored, planned []request.SlotHolder) (owners []request.SlotHolder) {
+	key := keyOf(own.Account, l.Slot)
+	for _, h := range stored {
+		if h.Key != key || h.Resource == nil || (h.Stack == own.Name && h.Region == own.Region) {
+			continue
+		}
+
+		inFamily := h.Region == own.Region && state.OutermostStack(h.Stack) == state.OutermostStack(own.Name)
+		gains := slices.ContainsFunc(planned, func(p request.SlotHolder) bool {
+			change := holding{SlotHolder: p}
+			return p.Key == key && change.arrives() && sameResource(change, holding{SlotHolder: h})
+		})
+		if !inFamily || !gains {
+			owners = append(owners, h)
+		}
+	}
+	return owners
 }
 
 // DeclaresLink reports whether a deployed resource declares a link, with the same content if that has any.

@@ -37,6 +37,11 @@ func (planner Planner) newSlotSearch() *slotSearch {
 	}
 }
 
+// SearchOwners is a search outside a plan. It reads the state of each stack in the account.
+func SearchOwners(ctx context.Context, states stackstate.Bucket, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
+	return Planner{States: states, Cache: &Cache{}}.newSlotSearch().Owners(ctx, account)
+}
+
 // Owners returns the owners in an account, and a warning for each state that is damaged.
 func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
 	s.searching <- struct{}{}

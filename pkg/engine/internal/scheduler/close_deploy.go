@@ -172,6 +172,7 @@ func (d *finishedDeploy) recordUses() error {
 	} else if ws.JournalETag == "" && len(d.ops) > 0 {
 		ws.DropSecretsOfOtherRuns(d.header.RunID)
 	}
+	ws.RememberUnstable(d.file.Journaled) // A deploy without operations has had no turn.
 	ws.ForgetUnstable(d.hasSeenStable)
 	d.recordPostponed()
 	return nil

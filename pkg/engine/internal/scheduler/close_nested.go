@@ -62,10 +62,10 @@ func (c Closer) dropNested(ctx context.Context, ref addrs.StateAddress, rec *sta
 			continue
 		}
 		inner := nested.StateOf(ref, id)
-		_, etag, err := c.States.Of(inner).LoadJournal(ctx)
+		journal, etag, err := c.States.Of(inner).LoadJournal(ctx)
 		switch {
 		case err == nil:
-			err = c.retireNested(ctx, inner, etag)
+			err = c.retireNested(ctx, inner, journal, etag)
 		case state.IsNotFound(err):
 			err = nil
 		}
@@ -87,7 +87,7 @@ func (c Closer) dropNested(ctx context.Context, ref addrs.StateAddress, rec *sta
 }
 
 // retireNested is like retireJournal, for the journal of one nested stack.
-func (c Closer) retireNested(ctx context.Context, at addrs.StateAddress, etag string) error {
+func (c Closer) retireNested(ctx context.Context, at addrs.StateAddress, journal *state.Journal, etag string) error {
 	files := c.Files.Nested(at)
 	ws, err := workingstate.Load(ctx, files.Files)
 	if err != nil {
@@ -97,6 +97,8 @@ func (c Closer) retireNested(ctx context.Context, at addrs.StateAddress, etag st
 	if err := files.Confirm(ctx); err != nil {
 		return err
 	}
+
+	ws.RememberUnstable(ws.UnstableIn(journal)) // An unchanged nested stack has had no run that does this.
 	if err := ws.BeginSeries(ctx, files); err != nil {
 		return err
 	}

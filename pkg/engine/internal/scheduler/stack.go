@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -49,8 +50,11 @@ type StackTurn struct {
 	rollbackWaits map[stability.Node]bool
 	// unfinished has the result of unreverted during a rollback. It is computed on first use, in each round of advance.
 	unfinished []string
-	// related has the result of relatedStates. It is computed on first use.
-	related []*state.Record
+	// related has the result of relatedStates. It is computed on first use. relatedUnknown is true if a state may be missing from it.
+	related        []*state.Record
+	relatedUnknown bool
+	// owners has the result of searchOwners. It is nil until a rollback needs it.
+	owners []request.SlotHolder
 	// unrestored has the results of unrestoredIn for other runs, by run ID. unrestoredAbove has those for the stack's ancestors.
 	unrestored      map[string][]leftValue
 	unrestoredAbove []leftValue
@@ -82,6 +86,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 		s.File.Concealment.Apply(s.working)
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
+		s.working.RememberUnstable(s.File.Journaled)
 		s.working.RecordReuses(s.Header.RunID, s.File.Orphans)
 		s.working.InheritStale(s.Request.Stacks[0].RecreatedByParent())
 		recordCrossStack(s.working, s.Request, s.File)

@@ -87,6 +87,9 @@ func (s *StackTurn) input(ctx context.Context, planned plan.Operation) (runstore
 	in, err := s.resolve(ctx, planned, false)
 	if err == nil {
 		in.SharedLinks = s.sharedLinks(planned, in)
+		err = s.leaveLinksOfOtherStacks(ctx, planned, &in)
+	}
+	if err == nil {
 		s.inputs[planned.ID] = in
 	}
 	return in, err

@@ -1,11 +1,17 @@
 package scheduler
 
 import (
+	"context"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -40,6 +46,57 @@ func (s *StackTurn) sharedLinks(planned plan.Operation, in runstore.OperationInp
 		keys = append(keys, s.othersLinks(planned, physicalID, slices.Concat(before, after))...)
 	}
 	return keys
+}
+
+// leaveLinksOfOtherStacks keeps the revert of an update from removing a link that another stack declares too. The plan of a deploy does not
+// search for the owners of most links that it adds, because only a rollback needs them.
+func (s *StackTurn) leaveLinksOfOtherStacks(ctx context.Context, planned plan.Operation, in *runstore.OperationInput) error {
+	was := s.before(planned)
+	if planned.Phase != plan.PhaseRollback || in.Operation.Action != plan.ActionUpdate || was == nil {
+		return nil
+	}
+
+	own := s.Header.Stack
+	before := append(s.linksOf(was), slot.LinksAndInline(own.Region, planned.Type, was.PhysicalID, in.Attempted)...)
+	for _, l := range slot.Missing(before, slot.LinksAndInline(own.Region, planned.Type, was.PhysicalID, in.Properties)) {
+		if l.Secret || slices.Contains(in.SharedLinks, l.Key) {
+			continue
+		}
+		if err := s.searchOwners(ctx); err != nil {
+			return err
+		}
+
+		for _, owner := range planner.OwnersElsewhere(own, l, s.owners, s.Request.Slots) {
+			in.SharedLinks = append(in.SharedLinks, l.Key)
+			if !planner.DeclaresLink(owner.Region, owner.Resource, l) {
+				at := addrs.StackRef{Account: own.Account, Region: owner.Region, Name: owner.Stack}
+				in.Unrestored = in.Unrestored.And(&provider.NotInForce{
+					Reason: "the failed deploy may have overwritten the policy of " + owner.LogicalID + " of stack " + owner.Stack,
+					Next:   "Run " + tasks.DriftCommand(at, "--revert") + " to restore that policy.",
+				})
+			}
+		}
+	}
+	return nil
+}
+
+// searchOwners sets s.owners, once in a turn. It warns of each state that can't be searched.
+func (s *StackTurn) searchOwners(ctx context.Context) error {
+	if s.owners != nil {
+		return nil
+	}
+	owners, warnings, err := planner.SearchOwners(ctx, s.States, s.Header.Stack.Account)
+	if err != nil {
+		return err
+	}
+
+	s.owners = append([]request.SlotHolder{}, owners...)
+	for _, d := range warnings.InStack(s.Header.Stack.Name) {
+		if !slices.ContainsFunc(s.Header.Diagnostics, func(known diag.Diagnostic) bool { return known.Summary == d.Summary }) {
+			s.Header.Diagnostics = append(s.Header.Diagnostics, d)
+		}
+	}
+	return nil
 }
 
 // othersLinks returns the sorted keys of the links that only other entries of the state declare on a resource. An update that finds one of

@@ -98,7 +98,7 @@ func (s *StackTurn) relatedOrphans(ctx context.Context) (orphans []state.Orphan)
 }
 
 // relatedStates returns the states of the other stacks that have the same outermost stack. It lists the states, because a parent no
-// longer names a nested stack whose creation was rolled back. A state that can't be read is left out.
+// longer names a nested stack whose creation was rolled back. A state that can't be read is left out, and sets s.relatedUnknown.
 func (s *StackTurn) relatedStates(ctx context.Context) []*state.Record {
 	if s.related != nil {
 		return s.related
@@ -109,13 +109,16 @@ func (s *StackTurn) relatedStates(ctx context.Context) []*state.Record {
 	if own.Name == outermost && !slices.ContainsFunc(s.File.Plan.Operations, isOnStack) && !s.replaysStack() {
 		return nil
 	}
-	stacks, _ := s.Writer.States.ListAccount(ctx, own.Account)
+	stacks, err := s.Writer.States.ListAccount(ctx, own.Account)
+	s.relatedUnknown = err != nil
 	for _, at := range stacks {
 		if at.Region != own.Region || at.Name == own.Name || state.OutermostStack(at.Name) != outermost {
 			continue
 		}
 		if rec, err := s.Writer.States.Of(at).Look(ctx); err == nil {
 			s.related = append(s.related, rec)
+		} else if !state.IsNotFound(err) {
+			s.relatedUnknown = true
 		}
 	}
 	return s.related

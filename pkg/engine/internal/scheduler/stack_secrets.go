@@ -186,7 +186,10 @@ func (s *StackTurn) noteSecretsAtRisk(ctx context.Context, in *runstore.Operatio
 			}
 		}
 	}
-	in.EarlierSent = secrets.SentFrom(was, names)
+	in.EarlierSent = secrets.SentFrom(was, func(text string) bool {
+		// A state that can't be read may have any secret.
+		return physical.Resolves(text, names) || (s.relatedUnknown && strings.Contains(text, "{{resolve:secretsmanager:"))
+	})
 }
 
 // opsWithSecrets returns the operations whose responses had secret attributes.

@@ -9,16 +9,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
-// SentFrom returns what an entry was sent from the secrets with the given physical.Names, or nil if it reads none of them.
-func SentFrom(was *state.Resource, names []string) *runstore.EarlierSent {
+// SentFrom returns what an entry was sent for the strings with dynamic references that atRisk selects, or nil if it has none of them.
+func SentFrom(was *state.Resource, atRisk func(text string) bool) *runstore.EarlierSent {
 	recorded := was.Extensions.SentSecrets.Get()
 	digests := map[string]string{}
 	eachReference(was.Properties, func(at jsonvalue.Path, text string) {
-		if physical.Resolves(text, names) {
+		if atRisk(text) {
 			digests[at.Key()] = recorded[at.Key()]
 		}
 	})

@@ -27,6 +27,32 @@ func (ws *State) IsUnseen(logicalID string) bool {
 	return ws.remembers(r) || unfinished.Of(r) != nil
 }
 
+// UnstableIn returns the sorted logical IDs of the services and distributions that a failed deploy has changed, and that the sidecar does
+// not list. Releases up to 0.11.0 have recorded those only in the rollback journal, which does not say whether they have waited.
+func (ws *State) UnstableIn(journal *state.Journal) (ids []string) {
+	changed := map[string]bool{}
+	for _, seg := range journal.Segments {
+		for _, op := range seg.Operations {
+			changed[op.PhysicalID] = changed[op.PhysicalID] || !ws.Obsolete(seg)
+		}
+	}
+
+	for id, r := range ws.Record.Resources {
+		if changed[r.PhysicalID] && resourcetype.Of(r.ResourceType).ServesOldConfiguration && !ws.remembers(r) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// RememberUnstable adds the result of UnstableIn to the sidecar's list.
+func (ws *State) RememberUnstable(logicalIDs []string) {
+	for _, id := range logicalIDs {
+		ws.rememberUnstable(ws.Record.Resources[id])
+	}
+}
+
 // CarryUnstable remembers a resource that is about to move here, if source has not seen it stable. source may be the same state.
 func (ws *State) CarryUnstable(source *State, logicalID string) {
 	if source.IsUnseen(logicalID) {
