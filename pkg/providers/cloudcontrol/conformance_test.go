@@ -98,6 +98,7 @@ func cases(t testing.TB) []providertest.Case {
 			Name: "bucket", Type: "AWS::S3::Bucket", Named: true,
 			Properties: p(`{"BucketName":"one-of-a-kind","VersioningConfiguration":{"Status":"Enabled"},"LifecycleConfiguration":{"Rules":[{"Status":"Enabled","ExpirationInDays":"30"}]}}`),
 			Change:     p(`{"VersioningConfiguration":{"Status":"Suspended"},"AccessControl":"Private"}`),
+			Unrestored: []string{"AccessControl"}, // It is write-only.
 			Optional:   []string{"LifecycleConfiguration"}, CreateOnly: p(`{"BucketName":"another-kind"}`),
 			Invalid: p(`{"VersioningConfiguration":{"Status":"Perhaps"}}`), Attributes: []string{"Arn", "DomainName"},
 			HeldBy: func(attributes map[string]any) providertest.Case {

@@ -183,7 +183,7 @@ func (l *life) checkRollback(r createdResource, failed, initial map[string]any) 
 	if len(l.c.Change) == 0 {
 		return nil
 	}
-	afterRemoval, err := l.read(r.id, collections.Merge(failed, r.properties))
+	afterRemoval, err := l.read(r.id, r.properties)
 	if err != nil {
 		return err
 	}

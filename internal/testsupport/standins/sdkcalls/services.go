@@ -13,6 +13,7 @@ import (
 	dms "github.com/aws/aws-sdk-go-v2/service/databasemigrationservice"
 	"github.com/aws/aws-sdk-go-v2/service/dax"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	es "github.com/aws/aws-sdk-go-v2/service/elasticsearchservice"
 	"github.com/aws/aws-sdk-go-v2/service/fsx"
 	"github.com/aws/aws-sdk-go-v2/service/lakeformation"
@@ -181,7 +182,7 @@ func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 		})
 		in["Tags"] = sdk.Dig(in, "TagSpecifications/0/Tags")
 		in["ClientVpnEndpointId"] = id
-		s.add(id, in, portal, status("pending-associate"))
+		s.add(id, sdk.Filled(in, doc{"SessionTimeoutHours": 24, "VpnPort": 443}), portal, status("pending-associate"))
 		return respond[ec2.CreateClientVpnEndpointOutput](doc{"ClientVpnEndpointId": id})
 	case *ec2.DescribeClientVpnEndpointsInput:
 		if len(typed.ClientVpnEndpointIds) == 0 {
@@ -193,6 +194,12 @@ func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 			r.merge(in, portal)
 			if typed.DnsServers != nil {
 				r.fields["DnsServers"] = sdk.Dig(in, "DnsServers/CustomDnsServers")
+			}
+			if typed.SelfServicePortal == ec2types.SelfServicePortalDisabled {
+				delete(r.fields, "SelfServicePortalUrl")
+			}
+			if typed.DevicePostureOptions != nil {
+				r.fields["DevicePostureOptions"] = in["DevicePostureOptions"]
 			}
 			return nil
 		})

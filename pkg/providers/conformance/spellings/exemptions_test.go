@@ -30,9 +30,8 @@ type exemption struct {
 }
 
 var (
-	hidden      = []spelling{asSecrets, asNoEcho}
-	onlySecrets = []spelling{asSecrets}
-	onlyNoEcho  = []spelling{asNoEcho}
+	hidden     = []spelling{asSecrets, asNoEcho}
+	onlyNoEcho = []spelling{asNoEcho}
 )
 
 var exemptions = []exemption{

@@ -106,7 +106,7 @@ func (l *lifecycleTest) changes(r createdResource) createdResource {
 	return r
 }
 
-// rollBack reverts an update, and checks that the provider reports nothing as unrestored.
+// rollBack reverts an update, and checks that the provider reports only Case.Unrestored.
 func (l *lifecycleTest) rollBack(r createdResource, failed map[string]any) {
 	l.Helper()
 	req := l.change(r, failed, l.c.Properties)
@@ -116,7 +116,11 @@ func (l *lifecycleTest) rollBack(r createdResource, failed map[string]any) {
 	if err != nil {
 		l.Fatalf("the rollback: %v", err)
 	}
-	if p.NotInForce != nil {
+
+	switch {
+	case p.NotInForce == nil && len(l.c.Unrestored) > 0:
+		l.Errorf("the rollback is complete, want it to report %v", l.c.Unrestored)
+	case p.NotInForce != nil && (len(l.c.Unrestored) == 0 || !slices.Equal(p.NotInForce.Properties, l.c.Unrestored)):
 		l.Errorf("the rollback is incomplete: %+v", *p.NotInForce)
 	}
 }

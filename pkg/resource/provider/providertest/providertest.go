@@ -51,6 +51,8 @@ type Case struct {
 	Optional []string
 	// Resets has the value that a property must have after its removal, if the provider resets it.
 	Resets map[string]any
+	// Unrestored lists the keys of Change that the provider can't remove, and must report after a rollback.
+	Unrestored []string
 	// CreateOnly holds a changed value for a property that can't be changed in place.
 	CreateOnly map[string]any
 	// Invalid maps a property to a value that the service must reject.
