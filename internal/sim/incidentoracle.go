@@ -207,7 +207,9 @@ func (in *incident) checkDelete(runID string, gone *liveResource) {
 	if gone.typ == definitionKind.name {
 		return // Running tasks outlive their definition.
 	}
-
+	if gone.remnant && gone.createdBy == deploymentOf(runID) {
+		return // Its own failed create removes it, so no version of the app has had it.
+	}
 	in.checkUnusedByTasks(runID, gone)
 	for _, t := range in.hanging() {
 		if refersTo(t.health.served+" "+textOf(t.typ, t.props), gone) && in.isCurrent(t) && !in.leavesWithItsUse(runID, t) {
