@@ -33,6 +33,10 @@ func TestStoriesThatHaveShownBugs(t *testing.T) {
 			story{shape{byReference, retainedConfig}, true, [3]storyMove{cancelledCrash, crashWithNewConfig, sameAgain}},
 		},
 		{
+			"a rollback keeps track of each replacement that it retains", 2104,
+			story{shape{byReference, retainedConfig}, true, [3]storyMove{crashWithNewConfig, failingFix, manualRollback}},
+		},
+		{
 			"a retry does not leave the state on a reused store", 17,
 			story{shape{fromParent, retainedConfig}, true, [3]storyMove{cancelledCrash, failingFix, sameAgain}},
 		},

@@ -58,6 +58,7 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	case plan.RoleOf(op.OpID).Old:
 		ws.dropCleanupOf(op.LogicalID, before)
 		if retains := plan.RoleOf(op.OpID).Undo && op.Action == string(plan.ActionForget); retains && before != nil && !again {
+			ws.makeRoomForOrphan(op.LogicalID, before)
 			ws.AddOrphan(op.LogicalID, before, op.FinishedAt)
 		}
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
@@ -112,6 +113,9 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 	}
 	leaves := op.Action == string(plan.ActionForget) && (undone.Action == string(plan.ActionCreate) || old != nil)
 	if now := ws.Record.Resources[op.LogicalID]; leaves && orphaned != nil && (now == nil || physical.SameID(now, old)) && !ws.orphaned(op.LogicalID, orphaned) {
+		if old != nil {
+			ws.makeRoomForOrphan(op.LogicalID, orphaned)
+		}
 		ws.addOrphan(op.LogicalID, orphaned, op.FinishedAt.UnixMilli())
 		ws.Changed = true
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -74,6 +75,17 @@ func (ws *State) AddOrphan(id string, r *state.Resource, at time.Time) {
 	if !ws.orphaned(id, r) {
 		ws.addOrphan(id, r, at.UnixMilli())
 		ws.Changed = true
+	}
+}
+
+// makeRoomForOrphan is called before a rollback retains the replacement r. The state has only one orphan for each logical ID, and running
+// code may still use the present one. A stateful one therefore moves to the cleanup list, from which a later deploy releases it.
+func (ws *State) makeRoomForOrphan(id string, r *state.Resource) {
+	for _, o := range ws.Record.Orphans {
+		if o.LogicalID == id && !physical.SameID(o.Resource, r) && diff.Stateful(o.Resource) {
+			ws.dropCleanupOf(id, r) // It has made room itself if the results are applied again.
+			ws.trackRetained(id, o.Resource)
+		}
 	}
 }
 
