@@ -7,7 +7,7 @@ import (
 )
 
 // Audit records who requested a run and what they requested. All callers of a control plane can read it, so it contains only names, such
-// as those of stacks and options, and no values.
+// as those of stacks and options, and no values. Subject and Message are texts that the requester has written for others to read.
 type Audit struct {
 	// Principal is the verified identity of the requester: an aws:userid, "inbox/NAME" or "schedule". It is empty with --direct and --local.
 	Principal string `json:"principal,omitempty"`
@@ -35,6 +35,10 @@ type Audit struct {
 	PolicyVersion string `json:"policyVersion,omitempty"`
 	// Commit is the git commit that the requester reported. It ends in "-dirty" if the work tree had changes.
 	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of that commit's message, as the requester reported it. It is not verified.
+	Subject string `json:"subject,omitempty"`
+	// Message is what the requester has said about the request with --message. It is not verified.
+	Message string `json:"message,omitempty"`
 	// SourceURL is the address of the pull request or job that the requester reported. It is not verified.
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// Reviews are the approvals that the run has received, and its rejection if there is one.
