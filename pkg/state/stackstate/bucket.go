@@ -52,6 +52,9 @@ func (b Bucket) Account() string { return b.shared.Account }
 // Prefix returns the state prefix of the shared keys, which are the object keys that cdkd uses too.
 func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
 
+// Objects returns the store of the bucket's objects.
+func (b Bucket) Objects() objectstore.Store { return b.shared.Objects }
+
 // Clock returns the clock of the store. Nil means the real clock.
 func (b Bucket) Clock() clock.Clock { return b.shared.Clock }
 

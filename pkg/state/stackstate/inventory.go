@@ -44,21 +44,39 @@ type AccountCache struct {
 // have no account prefix, Inventory finds the account in the stack's sidecar (the metadata file that accompanies the state). It reads the
 // state only if the sidecar records no account. The cache may be nil.
 func (b Bucket) Inventory(ctx context.Context, cache *AccountCache) ([]Listed, error) {
-	infos, err := b.shared.Objects.List(ctx, b.Prefix()+"/", objectstore.Bounds{})
+	all, err := b.listStacks(ctx, objectstore.Bounds{})
+	if err != nil {
+		return nil, err
+	}
+	return b.WithAccounts(ctx, all, cache)
+}
+
+// Present returns the stacks that have state or a lock, in no order. It skips their histories, so LastRun is empty. A stack whose keys
+// have no account prefix has no account yet: see WithAccounts.
+func (b Bucket) Present(ctx context.Context) ([]Listed, error) {
+	return b.listStacks(ctx, objectstore.Bounds{Delimiter: layout.HistoryDelimiter})
+}
+
+func (b Bucket) listStacks(ctx context.Context, bounds objectstore.Bounds) ([]Listed, error) {
+	infos, err := b.shared.Objects.List(ctx, b.Prefix()+"/", bounds)
 	if err != nil {
 		return nil, fmt.Errorf("listing the stacks: %w", err)
 	}
+
 	all, version1 := b.byStack(infos)
 	if version1 {
-		if all, err = b.withVersion1(ctx, all, infos); err != nil {
-			return nil, err
-		}
+		return b.withVersion1(ctx, all, infos)
 	}
+	return all, nil
+}
+
+// WithAccounts finds the account of each stack that has none, and returns the stacks as Inventory does. It modifies all.
+func (b Bucket) WithAccounts(ctx context.Context, all []Listed, cache *AccountCache) ([]Listed, error) {
 	cache = cmp.Or(cache, &AccountCache{})
 	var group errgroup.Group
 	group.SetLimit(inventoryReads)
 	for i := range all {
-		if !all[i].AccountPrefix {
+		if all[i].Account == "" {
 			group.Go(func() error { b.findAccount(ctx, &all[i], cache); return nil })
 		}
 	}

@@ -151,6 +151,19 @@ var (
 		Pattern: "slipway/prefixes/{prefix...}/stacks/{stack}/{region}/queue/{time}~{run}.json", Retention: WhileNeeded,
 		Contents: "the same, if the prefix is not `cdkd`",
 	})
+	_ = add(Entry{
+		Pattern: "slipway/deployed/",
+		Access:  Access{Rollout: Read},
+	})
+	// No other file depends on a stack's record, and an unchanged deploy writes it without the lock.
+	Deployed = add(Entry{
+		Pattern: "slipway/deployed/{account}/{region}/{stack}.json", Order: Listed, Retention: WhileNeeded,
+		Contents: "the commit and the version that [a stack has](#what-a-stack-runs)",
+	})
+	PrefixedDeployed = add(Entry{
+		Pattern: "slipway/prefixes/{prefix...}/deployed/{account}/{region}/{stack}.json", Order: Listed, Retention: WhileNeeded,
+		Contents: "the same, if the prefix is not `cdkd`",
+	})
 	Claims = add(Entry{
 		Pattern:  "slipway/claims/{prefix...}/{account}.json",
 		Contents: "the [claims](#claims) of an account's runs on exports and slots",

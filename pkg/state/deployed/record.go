@@ -1,0 +1,52 @@
+// Package deployed has the record of what each outermost stack runs: its commit, and its version if a rollout has deployed it. Every view
+// that names a running commit reads this record, and asks [Describe] whether it is still the whole truth.
+//
+// The record is not in the sidecar, because a deploy without changes holds no lock. The engine writes it when it closes a stack's run.
+// Other writers of the state, such as cdkd and the state commands, don't know the record. It therefore has the ETag of the state that it
+// describes, which reveals them.
+package deployed
+
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+)
+
+// Record says what a stack runs.
+type Record struct {
+	// State is the address of the stack's state, and StateETag is the ETag of the state that the record describes.
+	State     addrs.StateAddress `json:"state"`
+	StateETag string             `json:"stateEtag"`
+
+	// Has is the source of the last successful deploy. It is nil if no recorded deploy has succeeded.
+	Has *Source `json:"has,omitempty"`
+	// Partly is the source of a later run that has not succeeded, and that may have changed the stack.
+	Partly *Source `json:"partly,omitempty"`
+	// Reverted is what the stack had before Has, if a revert has deployed Has.
+	Reverted *Source `json:"reverted,omitempty"`
+
+	// Stage is the path of the stack's Stage in its app, or "" for a top-level stack.
+	Stage string `json:"stage,omitempty"`
+	// Environment is the stack's environment in the last rollout that has deployed it. A plain deploy keeps it.
+	Environment string `json:"environment,omitempty"`
+	// App is the first stack of the cloud assembly. Stacks with the same App belong to one app.
+	App addrs.StackRef `json:"app,omitzero"`
+	// Preview is true if the stack belongs to a preview.
+	Preview bool `json:"preview,omitempty"`
+}
+
+// Source is where a deploy has come from. The requester has reported its commit, subject and URL, and nobody has verified them.
+type Source struct {
+	// Commit ends in "-dirty" if the work tree had changes. It is empty if the requester has reported none.
+	Commit    string `json:"commit,omitempty"`
+	Subject   string `json:"subject,omitempty"`
+	SourceURL string `json:"sourceUrl,omitempty"`
+	// Run is the ID of the deployment.
+	Run string `json:"run"`
+	// Rollout is the ID of the rollout that has started the deployment, and Version is that of the rollout which has supplied the assembly.
+	// They differ after `slipway rollout revert`, or after a rollout has reverted a stage. Both are empty for a plain deploy.
+	Rollout string `json:"rollout,omitempty"`
+	Version string `json:"version,omitempty"`
+	// Time is when the stack's run has ended.
+	Time time.Time `json:"time"`
+}
