@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/cli/views/pipeline"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -45,6 +46,7 @@ type changeFlags struct {
 	Detach   bool
 	JSON     bool
 	JSONInto string
+	Message  string
 
 	cdkCompat cdkFlags
 	// keepsStateful, if not empty, makes the deploy always ask before it deletes or replaces a stateful resource. Its value names the
@@ -57,11 +59,23 @@ func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
 		fs.BoolVar(&f.Detach, "detach", false, "return once the run has started; follow it with slipway runs watch")
+		messageFlag(fs, &f.Message)
 	})
 	jsonFlag(cmd, &f.JSON, "print one JSON document when the "+verb+" has ended")
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.JSONInto, "json-into", "", "write every event as a line of JSON into `FILE`")
 	})
+}
+
+func messageFlag(fs *pflag.FlagSet, message *string) {
+	fs.StringVar(message, "message", "", "say why, in a `TEXT` that approvers and the audit trail show to everybody")
+}
+
+func checkMessage(message string) error {
+	if len(message) > audit.MaxMessage {
+		return usage(fmt.Sprintf("--message has %d bytes, and the limit is %d", len(message), audit.MaxMessage), "Shorten it.")
+	}
+	return nil
 }
 
 // check validates the flags, and the options that deploy, destroy and rollback share.
@@ -75,6 +89,9 @@ func (f *changeFlags) check(streams *views.Streams, given option.Given) error {
 		return usage("--json-into can't be written if the command returns before the run ends", "Leave out --detach.")
 	case f.Detach && f.cdkCompat.OutputsFile != "":
 		return usage("--outputs-file can't be written if the command returns before the run ends", "Leave out --detach.")
+	}
+	if err := checkMessage(f.Message); err != nil {
+		return err
 	}
 
 	if given.Concurrency < defaultConcurrency {
@@ -168,11 +185,17 @@ func (c *change) execute(ctx context.Context) error {
 
 	sub := run.Submission{Command: c.command, Options: c.options.Options, Parameters: c.parameters, Detach: c.flags.Detach, Caller: caller(c.Getenv)}
 	sub.Watch = c.flags.keepsStateful == "watch"
-	commit := make(chan string, 1)
+	sub.Message = c.flags.Message
+	found := make(chan gitRevision, 1)
 	if c.command == runlog.CommandDeploy && !c.flags.DryRun {
-		go func() { commit <- gitCommit(ctx) }() // This can be slow, because git compares every tracked file.
+		go func() { found <- gitHead(ctx) }() // This can be slow, because git compares every tracked file.
 	} else {
-		commit <- ""
+		found <- gitRevision{}
+	}
+	addCommit := func() {
+		head := <-found
+		sub.Commit = head.hash
+		sub.Subject = head.subject
 	}
 	sub.SourceURL = pipeline.SourceURL(c.Getenv)
 	c.executed = !c.flags.DryRun
@@ -180,7 +203,7 @@ func (c *change) execute(ctx context.Context) error {
 	var p planned
 	submitted := c.needsNoPlanRun()
 	if submitted {
-		sub.Commit = <-commit
+		addCommit()
 		p, err = c.submitAndPlan(ctx, sub)
 	} else if p, err = c.plan(ctx); err == nil && c.checkSavedPlan != nil {
 		err = c.checkSavedPlan(p.views)
@@ -235,7 +258,7 @@ func (c *change) execute(ctx context.Context) error {
 			// The live values are read again only if the user had time to change them.
 			sub.Options.SkipLiveReads = sub.Options.SkipLiveReads || !asked
 		}
-		sub.Commit = <-commit
+		addCommit()
 		command.Submission = sub
 		if runID, err = command.Start(ctx); err != nil {
 			return err

@@ -12,6 +12,22 @@ import (
 // gitTimeout limits the time spent looking up the current git commit.
 const gitTimeout = 2 * time.Second
 
+// gitRevision is a commit and its subject. Both are "" where there is no git or no repository.
+type gitRevision struct{ hash, subject string }
+
+// gitHead returns the commit of the working directory, as an audit record has it.
+func gitHead(ctx context.Context) gitRevision {
+	logged := make(chan string, 1)
+	go func() { logged <- git(ctx, "log", "-1", "--no-show-signature", "--encoding=UTF-8", "--format=%H %s") }()
+	head := gitRevision{hash: gitCommit(ctx)}
+
+	// The hashes differ if somebody has made a commit between the two commands.
+	if hash, subject, _ := strings.Cut(<-logged, " "); hash == strings.TrimSuffix(head.hash, "-dirty") {
+		head.subject = audit.Subject(head.hash, subject)
+	}
+	return head
+}
+
 // gitCommit returns the commit of the working directory for the audit trail, with "-dirty" if tracked files have changed. It returns ""
 // where there is no git or no repository.
 func gitCommit(ctx context.Context) string {
@@ -26,11 +42,6 @@ func gitCommit(ctx context.Context) string {
 		}
 	}
 	return audit.Commit(commit)
-}
-
-// gitSubject returns the first line of the current commit's message, or "".
-func gitSubject(ctx context.Context) string {
-	return strings.TrimSpace(git(ctx, "log", "-1", "--no-show-signature", "--format=%s"))
 }
 
 // git returns the output of a git command, or "" if it fails.

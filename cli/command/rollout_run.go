@@ -30,6 +30,7 @@ type rolloutRunFlags struct {
 	Callback, Organization, Number string
 	ApprovalTimeout, PolicyTimeout time.Duration
 	Detach, UntilApproval          bool
+	Message                        string
 }
 
 func (f *rolloutRunFlags) registerReceiver(fs *pflag.FlagSet) {
@@ -43,6 +44,7 @@ func (f *rolloutRunFlags) registerWaiting(cmd *cobra.Command) {
 		durationFlag(fs, &f.ApprovalTimeout, "approval-timeout", 7*24*time.Hour, "fail if an approval is not decided within `TIME`, such as 7d")
 		fs.BoolVar(&f.Detach, "detach", false, "return once the rollout has started")
 		fs.BoolVar(&f.UntilApproval, "until-approval", false, "return when the rollout waits for an approval")
+		messageFlag(fs, &f.Message)
 	})
 }
 
@@ -102,6 +104,10 @@ func runRolloutRun(ctx context.Context, inv *invocation, f *rolloutRunFlags, arg
 
 // check validates the flags, and returns the bearer token for the --callback endpoint. Without --callback, the token is "".
 func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
+	if err := checkMessage(f.Message); err != nil {
+		return "", err
+	}
+
 	token := strings.TrimSpace(getenv(tokenVariable))
 	switch {
 	case f.ApprovalTimeout <= 0 || f.PolicyTimeout <= 0:
@@ -131,7 +137,9 @@ func startRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.O
 	if err := b.refuseRolloutWithoutMoves(ctx, o, asm); err != nil {
 		return err
 	}
-	o.Origin.Commit, o.Origin.Subject = gitCommit(ctx), gitSubject(ctx)
+	head := gitHead(ctx)
+	o.Origin.Commit = head.hash
+	o.Origin.Subject = head.subject
 	secrets.Token = token
 	return beginRollout(ctx, b, f, o, secrets, asm)
 }
@@ -143,6 +151,7 @@ func beginRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.O
 	o.CreatedAt = cmp.Or(b.plane.Capabilities().Clock, b.Clock).Now().UTC()
 	o.ID = spec.NewID(o.CreatedAt)
 	o.Origin.SourceURL = pipeline.SourceURL(b.Getenv)
+	o.Origin.Message = f.Message
 	if err := b.plane.Capabilities().Rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err
 	}

@@ -128,7 +128,9 @@ func includeSettings(ctx context.Context, inv *invocation, asm *assembly.Assembl
 	if err != nil {
 		return err
 	}
-	return appsettings.Write(asm, settings, gitCommit(ctx), pipeline.SourceURL(inv.Getenv))
+
+	head := gitHead(ctx)
+	return appsettings.Write(asm, settings, appsettings.Source{Commit: head.hash, Subject: head.subject, SourceURL: pipeline.SourceURL(inv.Getenv)})
 }
 
 // includeImages builds the stacks' container images and command-generated file assets, and adds them to the assembly.

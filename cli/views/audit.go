@@ -43,6 +43,7 @@ func printAudit(w io.Writer, command runlog.Command, a *runlog.Audit) {
 	if u := a.Uploader; u != nil && u.Requester+u.SourceIP+u.RequestID != "" {
 		fact("uploaded by", fmt.Sprintf("%s from %s, S3 request %s", u.Requester, u.SourceIP, u.RequestID))
 	}
+	fact("message", a.Message)
 	fact("archive", audit.Archive(a))
 	fact("source", audit.Claimed(a.SourceURL))
 	fact("rollout", a.Rollout)
@@ -76,7 +77,7 @@ func printAudit(w io.Writer, command runlog.Command, a *runlog.Audit) {
 	fact("role", distinct(roles))
 	fact("options", strings.Join(a.Options, ", "))
 	fact("allowed", strings.Join(a.AllowChange, ", "))
-	fact("commit", a.Commit)
+	fact("commit", texts.JoinNonEmpty(": ", a.Commit, a.Subject))
 	if command == audit.PolicyPut {
 		fact("policy digest", a.Assembly)
 		fact("S3 version", a.PolicyVersion)

@@ -123,6 +123,8 @@ func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
 	a.audit = &runlog.Audit{Principal: a.uploadKey.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
 	a.audit.AllowChange = audit.AllowChange(sub.Options)
 	a.audit.SourceURL = audit.SourceURL(sub.SourceURL)
+	a.audit.Subject = audit.Subject(sub.Commit, sub.Subject)
+	a.audit.Message = audit.Message(sub.Message)
 	a.audit.PrincipalARN = a.policy.arnOf(a.uploadKey.who.Principal)
 }
 
@@ -191,6 +193,7 @@ func (a *uploadAdmission) submission(ctx context.Context) (request.Request, erro
 	sub := run.Submission{
 		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters, Commit: s.Commit,
 		ShowPlan: s.ShowPlan, Unreviewed: s.Unreviewed, SourceURL: s.SourceURL, Watch: s.Watch, Consented: s.Consented,
+		Subject: s.Subject, Message: s.Message,
 	}
 	a.startAudit(s.Caller, sub)
 	if s.Detach {

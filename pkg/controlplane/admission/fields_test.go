@@ -57,8 +57,8 @@ var harmlessFields = map[string]string{
 	"a rule that allows a deploy also allows its plan": `admission.Submission: showPlan`,
 	"it only decides whether a failure is announced":   `admission.Submission: detach watch`,
 	"it is ignored unless a rule allows the deploy":    `admission.Submission: findAssets`,
-	"it is only recorded, as something that the caller claims": `admission.Submission: caller commit sourceUrl
-		admission.Options: commit
+	"it is only recorded, as something that the caller claims": `admission.Submission: caller commit subject message sourceUrl
+		admission.Options: commit message
 		admission.Stack: displayName`,
 	"it only relaxes the check against the caller's own plan, which is optional, and an approval ignores it": `admission.Submission: unreviewed`,
 	"consent to a loss needs no permission, forces no replacement, and skips no approval that a rule's when selects": `admission.Submission: consented

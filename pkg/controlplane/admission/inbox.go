@@ -69,6 +69,8 @@ func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 	}
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
 	sub.SourceURL = settings.SourceURL
+	sub.Subject = settings.SubjectOf(o.Commit)
+	sub.Message = o.Message
 	a.startAudit("", sub)
 	if err := rejectPlaintextSecrets(stacks, o.Parameters); err != nil {
 		return request.Request{}, err
@@ -172,6 +174,7 @@ func (a *archive) settings(asm *assembly.Assembly) (appsettings.File, diag.Diagn
 		return f, nil, nil
 	}
 	f.Commit = ""
+	f.Subject = ""
 	f.SourceURL = ""
 	return f, diag.Diagnostics{{
 		Severity: diag.Warning, Code: "settings_outdated", Summary: appsettings.FileName + " in the upload is older than the templates",
@@ -194,6 +197,9 @@ func (a *archive) options(app appsettings.File) (Options, error) {
 		o.Options.CloudFormation = app.CloudFormation
 	}
 	if err != nil {
+		return o, err
+	}
+	if err := audit.CheckMessage(o.Message); err != nil {
 		return o, err
 	}
 

@@ -90,6 +90,10 @@ type Submission struct {
 	Protocol int `json:"protocol,omitempty"`
 	// Commit is the git commit of the app, for the audit trail.
 	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of that commit's message.
+	Subject string `json:"subject,omitempty"`
+	// Message is the value of --message.
+	Message string `json:"message,omitempty"`
 	// SourceURL is the address of the caller's pull request or job, for the audit trail.
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// ShowPlan asks the deploy to return the plan that it computes. It has no effect if the deploy applies an earlier plan (PlanRun).
@@ -164,6 +168,8 @@ type Options struct {
 	IgnoreErrors bool `json:"ignoreErrors,omitempty"`
 	// Commit is the git commit that the archive was built from, for the audit trail.
 	Commit string `json:"commit,omitempty"`
+	// Message says why the archive is deployed, like --message. Approvers and all callers can read it. It has at most 1,000 bytes.
+	Message string `json:"message,omitempty"`
 }
 
 // decodeStrict decodes one JSON document. It rejects unknown fields, so that the control plane never silently ignores an option.

@@ -8,8 +8,10 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/atomicfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -28,18 +30,34 @@ type File struct {
 	CloudControl   provider.TypePatterns `json:"cloudControl,omitempty"`
 	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
 	AllowChange    []string              `json:"allowChange,omitempty"`
-	Commit         string                `json:"commit,omitempty"`
-	// SourceURL is the address of the pull request or job that has synthesized the app.
-	SourceURL string `json:"sourceUrl,omitempty"`
+	Source
 	// Templates is a digest of the assembly's templates. Another command may synthesize into the same directory, and leave the file there.
 	Templates string `json:"templates"`
 }
 
-// Write stores the settings among the options, the commit and the address of the job in the directory of an assembly.
-func Write(asm *assembly.Assembly, o request.Options, commit, sourceURL string) error {
+// Source says where an app was synthesized from.
+type Source struct {
+	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of the commit's message.
+	Subject string `json:"subject,omitempty"`
+	// SourceURL is the address of the pull request or job that has synthesized the app.
+	SourceURL string `json:"sourceUrl,omitempty"`
+}
+
+// SubjectOf returns the subject if it belongs to a commit, which may be abbreviated. An archive's slipway.json can name another commit.
+func (s Source) SubjectOf(commit string) string {
+	hash := strings.TrimSuffix(audit.Commit(commit), "-dirty")
+	if hash == "" || !strings.HasPrefix(s.Commit, hash) {
+		return ""
+	}
+	return s.Subject
+}
+
+// Write stores the settings among the options, and the source, in the directory of an assembly.
+func Write(asm *assembly.Assembly, o request.Options, source Source) error {
 	body, err := document.Encode(File{
-		Tags: o.Tags, StackNameTag: o.StackNameTag, CloudControl: o.CloudControl, CloudFormation: o.CloudFormation, Commit: commit, Templates: digest(asm),
-		AllowChange: o.AllowChange, SourceURL: sourceURL,
+		Tags: o.Tags, StackNameTag: o.StackNameTag, CloudControl: o.CloudControl, CloudFormation: o.CloudFormation, Templates: digest(asm),
+		AllowChange: o.AllowChange, Source: source,
 	})
 	if err == nil {
 		err = atomicfile.Replace(filepath.Join(asm.Dir, FileName), append(body, '\n'))

@@ -144,7 +144,7 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 	o.Caller = grant.Caller(m.Caller)
 	o.Origin = spec.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
-		Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL, CallerARN: grant.PrincipalARN(),
+		Commit: o.Origin.Commit, Subject: o.Origin.Subject, Message: o.Origin.Message, SourceURL: o.Origin.SourceURL, CallerARN: grant.PrincipalARN(),
 	}
 	return d.Engine.BeginAmong(ctx, o, secrets, grant.Covers)
 }

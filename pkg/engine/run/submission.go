@@ -24,6 +24,10 @@ type Submission struct {
 	SourceURL string
 	// Commit is the git commit of the app, where it is known.
 	Commit string
+	// Subject is the first line of that commit's message.
+	Subject string
+	// Message is what the caller says about the request, for approvers and the audit trail.
+	Message string
 	// Detach is true if the run has to continue after the submitting process has exited.
 	Detach bool
 	// Watch is true if `slipway watch` requests the run. The run then treats unfinished resources as --no-wait does, and a control plane

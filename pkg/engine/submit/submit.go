@@ -62,6 +62,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err := sub.Options.Group.Check(commandOf(sub)); err != nil {
 		return request.Request{}, err
 	}
+	if err := audit.CheckMessage(sub.Message); err != nil {
+		return request.Request{}, err
+	}
 	if err := assembly.Supported(stacks); err != nil && sub.Deploys() {
 		return request.Request{}, err
 	}
@@ -110,6 +113,8 @@ func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	req.Audit = &runlog.Audit{Name: sub.Caller, Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options), Stacks: audited(req.Stacks)}
 	req.Audit.AllowChange = audit.AllowChange(sub.Options)
 	req.Audit.SourceURL = audit.SourceURL(sub.SourceURL)
+	req.Audit.Subject = audit.Subject(sub.Commit, sub.Subject)
+	req.Audit.Message = audit.Message(sub.Message)
 	if !sub.Deploys() {
 		return req, nil
 	}

@@ -67,7 +67,7 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	p := r.plane
 	o.Origin = spec.Origin{
 		Account: p.Account, Region: p.Region, Roles: p.Roles, OwnStorage: p.OwnStorage,
-		Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL,
+		Commit: o.Origin.Commit, Subject: o.Origin.Subject, Message: o.Origin.Message, SourceURL: o.Origin.SourceURL,
 	}
 	if p.Role != nil {
 		o.Origin.Role = p.Role.ARN

@@ -18,7 +18,7 @@ func TestAnUploadCombinesItsAllowedChangesWithThoseOfTheApp(t *testing.T) {
 	w.policy(policyOf(`{"inboxes": ["web"], "stacks": ["*"]}`))
 	files := webApp()
 	asm := w.synthesized(files)
-	if err := appsettings.Write(asm, request.Options{AllowChange: []string{"Web/Topic", "stateful=Web/Jobs"}}, "", ""); err != nil {
+	if err := appsettings.Write(asm, request.Options{AllowChange: []string{"Web/Topic", "stateful=Web/Jobs"}}, appsettings.Source{}); err != nil {
 		t.Fatal(err)
 	}
 	settings, err := os.ReadFile(filepath.Join(asm.Dir, appsettings.FileName))

@@ -30,7 +30,8 @@ func TestAnInboxUsesTheSettingsAndTheCommitOfTheSynthesis(t *testing.T) {
 			w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["web-*"]}]}`)
 			files := webApp()
 			asm := w.synthesized(files)
-			if err := appsettings.Write(asm, request.Options{Tags: map[string]string{"team-tag": "shop"}, StackNameTag: "name-tag"}, commit, claimedSource); err != nil {
+			source := appsettings.Source{Commit: commit, SourceURL: claimedSource}
+			if err := appsettings.Write(asm, request.Options{Tags: map[string]string{"team-tag": "shop"}, StackNameTag: "name-tag"}, source); err != nil {
 				t.Fatal(err)
 			}
 			written, err := os.ReadFile(filepath.Join(asm.Dir, appsettings.FileName))

@@ -169,6 +169,8 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 	s.Caller = sub.Caller
 	s.Region = p.Region
 	s.Commit = sub.Commit
+	s.Subject = sub.Subject
+	s.Message = sub.Message
 	s.SourceURL = sub.SourceURL
 	s.ShowPlan = sub.ShowPlan
 	s.Detach = sub.Detach

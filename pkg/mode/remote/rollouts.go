@@ -34,7 +34,10 @@ var _ plane.Rollouts = rollouts{}
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) (err error) {
 	p := r.plane
-	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL}
+	o.Origin = spec.Origin{
+		Account: p.Account, Region: p.Region,
+		Commit: o.Origin.Commit, Subject: o.Origin.Subject, Message: o.Origin.Message, SourceURL: o.Origin.SourceURL,
+	}
 	if asm != nil {
 		stacks := spec.Among(asm, o.Targets()...)
 		// This call only checks the assembly. It fails if the assembly contains secret parameter values in plaintext.

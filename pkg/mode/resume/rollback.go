@@ -26,6 +26,7 @@ func (c *Command) RollBack(ctx context.Context, last runlog.Header) (stacks []*a
 	sub := run.Submission{Command: runlog.CommandRollback, Caller: c.Submission.Caller, SourceURL: c.Submission.SourceURL, Options: request.Options{
 		Concurrency: was.Concurrency, SkipFinalSnapshot: was.SkipFinalSnapshot, StateAccount: was.StateAccount,
 	}}
+	sub.Message = c.Submission.Message
 	for _, h := range append([]runlog.Header{last}, c.interrupted...) {
 		began, _, _ := strings.Cut(h.Root, "-") // The IDs of all runs of a deployment begin with the same timestamp.
 		sub.Reverts = append(sub.Reverts, began+"-")

@@ -24,6 +24,8 @@ import (
 func (t *turn) auditOf(stacks []addrs.StackRef) *runlog.Audit {
 	origin := t.order.Origin
 	a := &runlog.Audit{Rollout: t.order.ID, Assembly: origin.Assembly, Commit: origin.Commit, SourceURL: origin.SourceURL}
+	a.Subject = audit.Subject(origin.Commit, origin.Subject)
+	a.Message = origin.Message
 	a.Name, a.Principal = t.identify(t.order.Caller)
 	if a.Principal != "" {
 		a.PrincipalARN = origin.CallerARN
@@ -38,6 +40,8 @@ func (t *turn) auditOf(stacks []addrs.StackRef) *runlog.Audit {
 func (t *turn) auditOfWork(w Work) *runlog.Audit {
 	a := t.auditOf(stackRefsOf(w.Targets))
 	a.Commit = w.Commit
+	a.Subject = audit.Subject(w.Commit, w.Subject)
+	a.Message = w.Message
 	a.Options = audit.OptionNames(w.Options)
 	a.AllowChange = audit.AllowChange(w.Options)
 	if a.Revert = t.auditOfRevert(w); a.Revert != nil {
@@ -143,6 +147,7 @@ func (t *turn) rejectionOf(ctx context.Context, decided eventlog.Event) (refusal
 		r.Audit.Revert = t.auditOfRevert(Work{Returning: true, Version: plans[0].Version})
 		r.Audit.Assembly = ""
 		r.Audit.Commit = ""
+		r.Audit.Subject = ""
 	}
 
 	review, err := t.reviewOf(ctx, decided, stacks)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -46,16 +45,18 @@ func (e *Engine) BeginAmong(ctx context.Context, o *spec.Order, secrets spec.Sec
 	return e.log().Append(ctx, o.ID, started(stored))
 }
 
-// maxSubjectLength limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
-const maxSubjectLength = 200
-
 // create fills in the remaining fields of o, the definition of a new rollout. It stores the definition together with the app version to
 // deploy, and returns the stored definition.
 func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(addrs.StackRef) bool) (*spec.Order, error) {
+	if err := audit.CheckMessage(o.Origin.Message); err != nil {
+		return nil, err
+	}
+
 	o.Start = spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
 	o.Origin.SourceURL = audit.SourceURL(o.Origin.SourceURL)
-	o.Origin.Subject = texts.Clip(o.Origin.Subject, maxSubjectLength)
+	o.Origin.Subject = audit.Subject(o.Origin.Commit, o.Origin.Subject)
+	o.Origin.Message = audit.Message(o.Origin.Message)
 	var err error
 	switch {
 	case o.Retry != nil && o.Revert != nil:
@@ -134,6 +135,7 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	o.Origin.Upload = mine.Upload
 	o.Origin.CallerARN = mine.CallerARN
 	o.Origin.SourceURL = mine.SourceURL
+	o.Origin.Message = cmp.Or(mine.Message, failed.Origin.Message)
 	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
 	o.Start.Version = failed.Version()
 	o.Start.FirstStep = failed.Start.FirstStep

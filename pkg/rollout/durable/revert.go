@@ -176,6 +176,10 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	w.Returning = true
 	w.Inherits = r.Parameters
 	w.Commit = source.Origin.Commit
+	w.Subject = source.Origin.Subject
+	if o.Revert == nil {
+		w.Message = "" // It is about the version that has failed.
+	}
 	w.Options.Replace = r.Replace
 	// Like a rollback, a revert may switch a custom resource back to its earlier handler (ServiceToken), which a deploy normally refuses.
 	w.Options.AllowHandlerChange = true

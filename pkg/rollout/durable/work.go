@@ -51,6 +51,8 @@ func newWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 	w.Command = command
 	w.Caller = o.RunCaller()
 	w.Commit = o.Origin.Commit
+	w.Subject = o.Origin.Subject
+	w.Message = o.Origin.Message
 	w.SourceURL = o.Origin.SourceURL
 	switch command {
 	case runlog.CommandDeploy:

@@ -179,6 +179,8 @@ type Origin struct {
 	Commit string `json:"commit,omitempty"`
 	// Subject is the first line of the git commit message. The caller supplies it.
 	Subject string `json:"subject,omitempty"`
+	// Message is what the caller has said about the rollout with --message.
+	Message string `json:"message,omitempty"`
 	// SourceURL is the address of the pull request or job that has started the rollout. The caller supplies it.
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// OwnStorage is true if assets go to Slipway's own bucket and image repository, instead of those that `cdk bootstrap` creates.
