@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -47,6 +48,8 @@ type Request struct {
 	// Digest is a hash of the stacks and plans that a reviewer is shown. It is set only in the copy of the request that is sent to a
 	// reviewer.
 	Digest string `json:"digest,omitempty"`
+	// Actions says which decisions the reviewer can't make now. It too is set only in the reviewer's copy.
+	Actions standing.Actions `json:"actions,omitzero"`
 }
 
 // These constants are the values of Decision.Verdict, which says what a reviewer has decided about a run that needs approval.

@@ -124,6 +124,8 @@ type Summary struct {
 	RunWait *RunWait `json:"runWait,omitempty"`
 	// services lists the stacks that the rollout is currently working on.
 	services []rollout.Data
+	// decision is the result of the last approval request before the failure.
+	decision string
 	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
 }
@@ -223,6 +225,9 @@ func (s *Summary) Add(events ...Event) {
 		case rollout.ApprovalRequested:
 			s.setApproval(&e.Data, e.Until)
 		case ApprovalDecided:
+			if s.Failure == nil {
+				s.decision = e.Result
+			}
 			s.setApproval(nil, time.Time{})
 		case RevertSucceeded, RevertFailed:
 			s.setApproval(nil, time.Time{})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -88,15 +89,19 @@ func (e Entry) Principal() string {
 // Listed is a rollout in a list of rollouts.
 type Listed struct {
 	Summary
+	// Standing is the status that people see.
+	Standing standing.Standing `json:"standing"`
+	// Pending is the approval that the rollout or one of its runs waits for.
+	Pending *standing.Pending `json:"pending,omitempty"`
 	// Stacks are the sorted names of the rollout's stacks. Release 0.10.0 did not record them.
 	Stacks []string `json:"stacks,omitempty"`
 	// Requester names the role and the session that have started the rollout. It is set only if the admission policy names that role.
 	Requester string `json:"requester,omitempty"`
 }
 
-// ListedOf returns a rollout as lists show it.
+// ListedOf returns a rollout as lists show it. s must be as complete as StandingOf needs it.
 func ListedOf(s Summary, events []Event) Listed {
-	listed := Listed{Summary: s}
+	listed := Listed{Summary: s, Standing: StandingOf(s), Pending: PendingOf(s)}
 	if len(events) == 0 {
 		return listed
 	}

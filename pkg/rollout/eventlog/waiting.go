@@ -1,11 +1,13 @@
 package eventlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
@@ -20,6 +22,31 @@ type RunWait struct {
 	// For and Reason are those of runlog.Waiting. The reason for an approval has the command that gives it.
 	For    string `json:"for"`
 	Reason string `json:"reason"`
+	// approval is set if For is "approval". Its run may be that of one stack of RunID.
+	approval standing.Pending
+}
+
+// runWaitOf returns the wait of the run that an event has started. waiting is that run, or the run of one of its stacks.
+func runWaitOf(started Event, waiting runlog.Header) RunWait {
+	w := RunWait{RunID: started.Run, Environment: started.Data.Environment}
+	if waiting.Waiting == nil || waiting.Status == runlog.StatusClosed {
+		return w
+	}
+
+	w.For = waiting.Waiting.Kind()
+	w.Reason = waiting.Waiting.Reason
+	if pending := standing.PendingOf(waiting); pending != nil {
+		w.approval = *pending
+	}
+	return w
+}
+
+// Pending returns the approval that the run waits for, or nil.
+func (w RunWait) Pending() *standing.Pending {
+	if w.For != runlog.ForApproval {
+		return nil
+	}
+	return &standing.Pending{Run: cmp.Or(w.approval.Run, w.RunID), Environment: w.Environment, Reason: w.Reason, Until: w.approval.Until}
 }
 
 // Sentence describes the wait for people.
@@ -31,12 +58,12 @@ func (w RunWait) Sentence() string {
 // somebody has to act. A rollout has no turn while its runs execute, so its own events don't have these waits.
 func (l Log) RunWait(ctx context.Context, events []Event) (found *RunWait, _ error) {
 	for _, e := range currentRuns(events) {
-		w, err := l.waitOf(ctx, e.Run)
+		h, err := l.waitingRun(ctx, e.Run)
 		if err != nil {
 			return nil, fmt.Errorf("reading what run %s waits for: %w", e.Run, err)
 		}
-		if w != nil && (found == nil || w.Kind() == runlog.ForApproval) {
-			found = &RunWait{RunID: e.Run, Environment: e.Data.Environment, For: w.Kind(), Reason: w.Reason}
+		if w := runWaitOf(e, h); w.For != "" && (found == nil || w.For == runlog.ForApproval) {
+			found = &w
 		}
 	}
 	return found, nil
@@ -53,13 +80,7 @@ func (l Log) CurrentRuns(ctx context.Context, events []Event) (runs []RunWait, _
 		if err != nil {
 			return nil, fmt.Errorf("reading run %s: %w", e.Run, err)
 		}
-
-		run := RunWait{RunID: e.Run, Environment: e.Data.Environment}
-		if h.Waiting != nil && h.Status != runlog.StatusClosed {
-			run.For = h.Waiting.Kind()
-			run.Reason = h.Waiting.Reason
-		}
-		runs = append(runs, run)
+		runs = append(runs, runWaitOf(e, h))
 	}
 	return runs, nil
 }
@@ -86,14 +107,15 @@ func currentRuns(events []Event) (started []Event) {
 	return started
 }
 
-func (l Log) waitOf(ctx context.Context, runID string) (*runlog.Waiting, error) {
+// waitingRun returns the header that says what a deployment waits for. It is zero if the run does not exist yet.
+func (l Log) waitingRun(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := l.Store.Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) { // The event precedes the run.
-		return nil, nil
+		return runlog.Header{}, nil
 	}
 	if err != nil || h.Status != runlog.StatusOpen {
-		return h.Waiting, err
+		return h, err
 	}
 	stacks, err := l.Store.ListRuns(ctx, runlog.Filter{Root: runID, Open: true})
-	return timeline.WaitingRun(h, stacks).Waiting, err
+	return timeline.WaitingRun(h, stacks), err
 }

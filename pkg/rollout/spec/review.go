@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -18,6 +19,8 @@ type Review struct {
 	// Reverted has one sentence for each environment that was reverted after an earlier stage of this rollout deployed it. The approver has to
 	// acknowledge these reverts.
 	Reverted []string `json:"reverted,omitempty"`
+	// Actions says which decisions the caller can't make now.
+	Actions standing.Actions `json:"actions,omitzero"`
 }
 
 // Plan describes the changes that a step or a revert will make in one environment.
