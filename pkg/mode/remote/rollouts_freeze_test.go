@@ -84,5 +84,5 @@ func TestAFrozenEnvironmentDoesNotHideTheFailureOfAnother(t *testing.T) {
 
 	p.must(m.review(decision.Reject))
 
-	m.wantStatus("FAILED run_failed")
+	m.wantStatus("FAILED approval_denied")
 }

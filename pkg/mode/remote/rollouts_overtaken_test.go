@@ -163,7 +163,7 @@ func TestTheCauseOfAnExecutionSaysThatARulesApproverHasRejected(t *testing.T) {
 	m := p.merge("rejected", toProduction)
 	p.must(m.review(decision.Reject))
 
-	m.wantEnding("FAILED rejected: environment production, run_failed")
+	m.wantEnding("FAILED rejected: environment production, approval_denied")
 }
 
 func TestARevertAdvisesNoSecondCancellation(t *testing.T) {

@@ -3,15 +3,14 @@ package durable
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -64,19 +63,19 @@ func (e *Engine) Latest(ctx context.Context, covered func(addrs.StackRef) bool) 
 	return "", nil
 }
 
-// Decide records the decision on an approval request. The first decision wins.
+// Decide records the decision on an approval request. The first decision wins. During a freeze that would refuse a released step, an
+// approval is refused, and the request stays open.
 func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	j, now, err := e.loadLog(ctx, id)
 	if err != nil {
 		return err
 	}
-	next := "`slipway runs show " + id + "` shows its status."
 	var stored *spec.Decision
 	switch {
 	case d.Result != spec.Approve && d.Result != spec.Reject:
 		return commandError("invalid_submission", "the decision neither approves nor rejects", "", "")
 	case now.Approval != nil && now.Approval.Reply == d.Reply:
-		stored, err = e.storeDecision(ctx, id, j, d)
+		stored, err = e.storeDecision(ctx, id, j, *now.Approval, d)
 	case slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reply == d.Reply }):
 		stored, _, err = read[spec.Decision](ctx, e, decisionKey(id, d.Reply))
 	}
@@ -84,14 +83,11 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	case err != nil:
 		return err
 	case stored == nil:
-		return commandError("not_awaiting_approval", "rollout "+id+" does not wait for this approval", "", next)
-	case stored.Result == expired:
-		return commandError(codes.ApprovalExpired, "the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
-			"`slipway runs watch "+id+"` ends the rollout, and prints the command that asks again.")
-	case stored.Result == overtaken:
-		return commandError("not_awaiting_approval", "rollout "+id+" is superseded", "the newer "+stored.Name+" has overtaken its step", next)
-	case stored.Result != d.Result:
-		return commandError("not_awaiting_approval", "the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
+		return commandError("not_awaiting_approval", "rollout "+id+" does not wait for this approval", "", showsStatus(id))
+	}
+
+	if why := tooLate(id, *stored, d.Result); why != nil {
+		return diag.Diagnostics{*why}
 	}
 	return nil
 }
@@ -99,13 +95,27 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 // storeDecision stores a decision on the open approval request. If the decision comes too late, it records that the request has expired
 // instead. The timeout is thus enforced even if no process was running the rollout at the deadline. storeDecision returns the decision
 // that takes effect.
-func (e *Engine) storeDecision(ctx context.Context, id string, j *replayLog, d spec.Decision) (*spec.Decision, error) {
+func (e *Engine) storeDecision(ctx context.Context, id string, j *replayLog, request rollout.Data, d spec.Decision) (*spec.Decision, error) {
 	o, err := e.Order(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	if !e.now().Before(approvalDeadline(o, j, d.Reply)) {
 		d = spec.Decision{Reply: d.Reply, Result: expired}
+	}
+
+	if d.Result == spec.Approve {
+		// A freeze that has begun since the first decision does not refuse its repetition.
+		if stored, _, err := read[spec.Decision](ctx, e, decisionKey(id, d.Reply)); err != nil || stored != nil {
+			return stored, err
+		}
+		frozen, err := e.freezeOfRequest(ctx, o, j, request)
+		if err != nil {
+			return nil, err
+		}
+		if frozen != nil {
+			return nil, approvalFrozen(id, frozen)
+		}
 	}
 	return write(ctx, e, decisionKey(id, d.Reply), &d, "")
 }
@@ -176,7 +186,7 @@ func commandError(code, summary, detail, next string) error {
 // asFailure converts diag.Diagnostics to a *spec.Failure with the given code. Other errors are returned unchanged.
 func asFailure(code string, err error) error {
 	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
-		return spec.Failf(code, "%s", strings.TrimSpace(fmt.Sprintf("%v. %s", list, list[0].Next)))
+		return spec.Failf(code, "%s", strings.TrimSpace(strings.TrimSuffix(list.Error(), ".")+". "+list[0].Next))
 	}
 	return err
 }

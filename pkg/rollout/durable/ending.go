@@ -1,7 +1,6 @@
 package durable
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -31,7 +30,8 @@ const maxCauseName = 100
 // refusals are the reason codes with which Slipway refuses a step before it changes a stack.
 var refusals = []string{
 	codes.Frozen, codes.DriftFound, "stale", codes.NotAllowed, "function_not_allowed", "plan_refused", "move_needs_stacks",
-	"approval_unavailable", codes.RevertNotApproved, "version_unavailable", "policy_denied", "policy_requires_approval", codes.DataLoss,
+	"approval_unavailable", codes.ApprovalExpired, codes.RevertNotApproved, "version_unavailable", "policy_denied",
+	"policy_requires_approval", codes.DataLoss,
 }
 
 // ownReason matches the reasons of Slipway and of its engine. A driver's reason can be any text, so it may quote a value.
@@ -101,10 +101,10 @@ func (e *Engine) kindOfFailure(ctx context.Context, code string, events []eventl
 	return causeFailed
 }
 
-// kindOfRunFailure is kindOfFailure for a step or a revert whose run has not succeeded. It is "failed" unless all the failed runs agree on
-// another word, and if a run can't be read.
+// kindOfRunFailure is kindOfFailure for a step or a revert whose run has not succeeded. It is "refused" if none of the failed runs
+// was opened or interrupted. It is "failed" otherwise, and if a run can't be read.
 func (e *Engine) kindOfRunFailure(ctx context.Context, events []eventlog.Event) string {
-	kind := ""
+	kind := causeFailed
 	for _, event := range slices.Backward(events) {
 		if event.Type == rollout.StepStarted {
 			break
@@ -120,22 +120,10 @@ func (e *Engine) kindOfRunFailure(ctx context.Context, events []eventlog.Event) 
 		if h.Result != runlog.ResultFailed {
 			continue
 		}
-		if kind != "" && kind != kindOfRun(h) {
+		if h.Epoch > 0 || h.Cause != "" {
 			return causeFailed
 		}
-		kind = kindOfRun(h)
+		kind = causeRefused
 	}
-	return cmp.Or(kind, causeFailed)
-}
-
-func kindOfRun(h runlog.Header) string {
-	switch {
-	case h.Failure.Cancelled():
-		return causeCancelled
-	case h.Failure.HasCode(codes.Rejected):
-		return causeRejected
-	case h.Epoch == 0 && h.Cause == "": // The run was neither opened nor interrupted.
-		return causeRefused
-	}
-	return causeFailed
+	return kind
 }

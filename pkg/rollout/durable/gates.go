@@ -17,7 +17,7 @@ const (
 	// end it early.
 	shortWait = 10 * time.Second
 	// expired is the result of an approval request that has timed out.
-	expired = "expired"
+	expired = eventlog.RequestExpired
 	// overtaken is the result of an approval request whose step a newer rollout has overtaken.
 	overtaken = codes.Superseded
 )

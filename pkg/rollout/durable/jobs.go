@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -192,9 +194,24 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 		if changesFlow {
 			t.j.Code = codes.NeedsNewRollout
 		}
-		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details%s", cause(h), h.RunID, cmp.Or(advice, wayOut))
+		return spec.Failf(reasonOfRun(h), "%s; `slipway runs show %s` shows the details%s", strings.TrimSuffix(cause(h), "."), h.RunID, cmp.Or(advice, wayOut))
 	}
 	return nil
+}
+
+// reasonOfRun returns the reason code of a step whose run has failed. It keeps what somebody has decided, so that the rollout gets the
+// run's standing.
+func reasonOfRun(h runlog.Header) string {
+	switch standing.OfRun(h, false) {
+	case standing.Cancelled:
+		return announce.ReasonCancelled
+	case standing.Rejected:
+		return announce.ReasonRejected
+	case standing.Expired:
+		return codes.ApprovalExpired
+	default:
+		return "run_failed"
+	}
 }
 
 // supersededIn returns a failure if a newer rollout has claimed any of the stacks of w. Otherwise it returns nil.

@@ -335,6 +335,9 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 		return request, err
 	}
 	request.Reply = summary.Approval.Reply
+	if request.Actions, err = e.actions(ctx, o, j, *summary.Approval, visible); err != nil {
+		return request, err
+	}
 	if request.Reverted, err = e.revertedBeforeApproval(ctx, o, *summary.Approval); err != nil {
 		return request, err
 	}

@@ -207,10 +207,18 @@ func (e *Engine) signaled(ctx context.Context, c *runner) (bool, error) {
 }
 
 // Paused reports whether a rollout is unfinished and its process has exited. It applies to --local and --direct, where an execution ends
-// with its process.
+// with its process. A rollout needs no process while it waits for a decision, so it is paused only once its request is answered.
 func (e *Engine) Paused(ctx context.Context, id string) (bool, error) {
 	c, _, err := read[runner](ctx, e, openKey(id))
-	return c != nil && e.isPaused(ctx, c), err
+	if err != nil || c == nil || !e.isPaused(ctx, c) {
+		return false, err
+	}
+
+	_, now, err := e.loadLog(ctx, id)
+	if err != nil || now.Approval == nil {
+		return err == nil, err
+	}
+	return e.isAnswered(ctx, id, now.Approval.Reply)
 }
 
 func (e *Engine) isPaused(ctx context.Context, c *runner) bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/flowcheck"
@@ -41,6 +42,8 @@ type turn struct {
 	summary eventlog.Summary
 	began   time.Time
 	printed int
+	// begunStacks caches the results of stacksBegunBy.
+	begunStacks map[string][]addrs.StackRef
 }
 
 func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step, err error) {
@@ -176,10 +179,17 @@ func (t *turn) report(ctx context.Context, c rollout.Call) error {
 	if err := t.pruneBefore(ctx, e); err != nil {
 		return err
 	}
-	if e.Type == rollout.StepFailed {
-		e.Data = t.worstFailure(e.Data)
+
+	event := eventlog.Event{Type: e.Type, Data: e.Data}
+	switch e.Type {
+	case rollout.StepFailed:
+		event.Data = t.worstFailure(e.Data)
+	case rollout.ServiceFailed:
+		if event.Code, err = t.codeOfService(ctx, e.Data); err != nil {
+			return err
+		}
 	}
-	t.emit(eventlog.Event{Type: e.Type, Data: e.Data})
+	t.emit(event)
 	return nil
 }
 

@@ -1,10 +1,14 @@
 package eventlog
 
 import (
+	"context"
+	"fmt"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -16,7 +20,25 @@ const RequestExpired = "expired"
 // engineReasonPrefix begins the reasons of the Starlark program that executes a rollout's steps.
 const engineReasonPrefix = "com.gitlab.cd.reason."
 
-// StandingOf returns the standing of a rollout. The caller has called Expire, and has set Paused and RunWait.
+// PauseCheck reports whether no process runs an unfinished rollout. It is nil on a control plane.
+type PauseCheck func(ctx context.Context, id string) (bool, error)
+
+// Observe adds to a summary of the given events what no event reports: that its request has expired, that it is paused, and what its
+// runs wait for.
+func (l Log) Observe(ctx context.Context, s *Summary, events []Event, now time.Time, paused PauseCheck) (err error) {
+	s.Expire(now)
+	s.Paused = false
+	if paused != nil && (s.Status == Running || s.Status == Waiting) {
+		if s.Paused, err = paused(ctx, s.ID); err != nil {
+			return fmt.Errorf("checking the process of rollout %s: %w", s.ID, err)
+		}
+	}
+
+	s.RunWait, err = l.RunWait(ctx, events)
+	return err
+}
+
+// StandingOf returns the standing of a rollout that Observe has completed.
 func StandingOf(s Summary) standing.Standing {
 	f := standing.Facts{Dead: s.Paused, Resumable: true}
 	switch {
@@ -39,10 +61,23 @@ func StandingOfReason(reason string) standing.Standing {
 	return standing.Of(standing.Facts{Result: runlog.ResultFailed, Code: codeOf(reason)})
 }
 
-// StandingOfFailure returns the standing that a rollout's failure gives it, even while its revert is still open. The rollout must have a
-// failure.
+// StandingOfFailure returns the standing that a rollout's failure gives it, even while its revert is still open.
 func StandingOfFailure(s Summary) standing.Standing {
 	return standing.Of(standing.Facts{Result: runlog.ResultFailed, Code: s.failureCode()})
+}
+
+// StandingOfEvent returns how the stack, the step or the revert of an event has ended, if the event reports its failure. It is "" for any
+// other event. s is the summary of the event's rollout.
+func StandingOfEvent(s Summary, e Event) standing.Standing {
+	switch {
+	case e.Type == rollout.ServiceFailed && e.Code == codes.NotBegun:
+		return standing.NotBegun
+	case e.Type == rollout.ServiceFailed, e.Type == RevertFailed:
+		return StandingOfReason(e.Data.Reason)
+	case e.Type == rollout.StepFailed, e.Type == rollout.StageFailed:
+		return StandingOfFailure(s)
+	}
+	return ""
 }
 
 // failureCode returns the code that a run would have with the rollout's failure. The reasons don't tell an expired request from one that
