@@ -21,7 +21,10 @@ func TestAPlanNamesASecurityGroupByItsPath(t *testing.T) {
 	out, _ := p.Piped(command.ExitDone, "diff --app app --verbose")
 	out.Has(`"sg-`)
 	out, _ = p.Piped(command.ExitDone, "diff --app app --json")
-	out.Has(`"old": "sg-`).Lacks("Bastion/Admin}", "securityGroups")
+	out.Has(`"old": "sg-`).Lacks("Bastion/Admin}")
+	p.Piped(command.ExitDone, "plan --app app --out plan.json")
+	out, _ = p.Piped(command.ExitDone, "show plan.json")
+	out.Has(`"${Bastion/Admin}"`)
 	out, _ = p.Piped(command.ExitDone, "deploy --yes --app app")
 	out.Has(`SecurityGroupIds: removes "${Bastion/Admin}"`)
 

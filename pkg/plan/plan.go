@@ -178,8 +178,7 @@ type StackView struct {
 	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.
 	StateETag string `json:"-"`
 	// SecurityGroups has the names of the stack's security groups whose IDs are among the changed values, by ID. It is only for display.
-	// A saved plan and a request for an approval lack it.
-	SecurityGroups map[string]string `json:"-"`
+	SecurityGroups map[string]string `json:"securityGroups,omitempty"`
 }
 
 // NestedView identifies the parent of a nested stack in a plan that is shown to users. The nested stack's name (StackView.Stack) has the

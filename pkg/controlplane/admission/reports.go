@@ -20,7 +20,7 @@ type Report struct {
 	RunID string `json:"runId"`
 	// Plans lists the planned changes of each stack, with secrets redacted.
 	Plans []plan.StackView `json:"plans,omitempty"`
-	// SecurityGroups has the field of that name of each plan, by its position in Plans. ReadReport returns it to the plans.
+	// SecurityGroups is where release 0.11.0 has stored that field of each plan, by its position. ReadReport returns it to the plans.
 	SecurityGroups map[int]map[string]string `json:"securityGroups,omitempty"`
 	// Present has the IDs of the assets that the planned deploy need not upload (see Submission.FindAssets).
 	Present []string `json:"present,omitempty"`
@@ -45,7 +45,9 @@ func ReadReport(key string, body []byte) (*Report, error) {
 	}
 
 	for i := range r.Plans {
-		r.Plans[i].SecurityGroups = r.SecurityGroups[i]
+		if names, ok := r.SecurityGroups[i]; ok {
+			r.Plans[i].SecurityGroups = names
+		}
 	}
 	return r, nil
 }
@@ -67,12 +69,7 @@ var _ run.Reports = (*Reports)(nil)
 
 // Planned implements run.Reports.
 func (r *Reports) Planned(ctx context.Context, req request.Request, views []plan.StackView) error {
-	report := Report{RunID: req.RunID, Plans: views, Present: presentAssets(req), SecurityGroups: map[int]map[string]string{}}
-	for i, v := range views {
-		if len(v.SecurityGroups) > 0 {
-			report.SecurityGroups[i] = v.SecurityGroups
-		}
-	}
+	report := Report{RunID: req.RunID, Plans: views, Present: presentAssets(req)}
 	for _, a := range req.Assets {
 		report.Unchecked = cmp.Or(report.Unchecked, a.Unchecked)
 	}
