@@ -21,6 +21,10 @@ func (n *Notifier) failureIsAnnounced(ctx context.Context, e runlog.Event) bool 
 		return false
 	}
 	switch {
+	case e.Command == tasks.Approve, e.Command == runlog.CommandCancel: // The run or the rollout goes on.
+		return false
+	case e.Command == audit.RolloutStep && !e.Failure.HasCode(codes.Rejected): // The end of the rollout says all of it.
+		return false
 	case unfollowed(a):
 		return true
 	case slices.Contains(a.Options, audit.Watch), slices.Contains(tasks.ReadingCommands, e.Command), audit.IsDryRun(a):

@@ -28,6 +28,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -101,12 +102,26 @@ func (n *Notifier) RunEvents(ctx context.Context, events []runlog.Event) {
 			both.message = n.failureMessage(e)
 			both.attributes = about(kindFailure, stacksOf(e))
 		}
-		n.announce(ctx, both, e, e.Time.Add(maxAge))
+		n.announce(ctx, both, runDetail{Event: e, Deployed: hasDeployed(e)}, e.Time.Add(maxAge))
 		if foundDrift(e) {
 			drift := notification{Time: e.Time, DetailType: "Drift Detected", message: n.driftMessage(e), attributes: about(kindDrift, stacksOf(e))}
 			n.announce(ctx, drift, e, e.Time.Add(maxAge))
 		}
 	}
+}
+
+// runDetail is the detail of a run's event.
+type runDetail struct {
+	runlog.Event
+	// Deployed lets a rule select the successful deploys. No pattern could do that with the other keys, because a pattern can't demand
+	// that a list lacks a value.
+	Deployed bool `json:"deployed,omitempty"`
+}
+
+// hasDeployed reports whether an event is the successful end of a whole deploy. An upload that only starts a rollout has no stacks.
+func hasDeployed(e runlog.Event) bool {
+	succeeded := e.Type == runlog.RunFinished && e.Result == runlog.ResultSucceeded && e.RunID == e.Root
+	return succeeded && e.Command == runlog.CommandDeploy && len(audit.Stacks(e.Audit)) > 0 && !audit.PublishesOnly(e.Audit)
 }
 
 // RolloutApproval sends the notifications for the approval step of a rollout. Only a announce.Notice has a message for the topic.
