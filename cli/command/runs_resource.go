@@ -22,14 +22,23 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []ad
 		return nil, "", err
 	}
 	within := locate.Scope{Account: b.selector.Scope.Account}
-	runs := slices.DeleteFunc(slices.Clone(all), func(h runlog.Header) bool {
-		inStack := len(stacks) == 0 || isSelected(stacks, h.Stack) || isSelected(stacks, addrs.Outermost(h.Stack))
-		return !inStack || !within.Has(h.Stack) || h.Command == runlog.CommandPlan
-	})
+	runs := slices.DeleteFunc(slices.Clone(all), func(h runlog.Header) bool { return !within.Has(h.Stack) || h.Command == runlog.CommandPlan })
+	if err := history.Prefetch(ctx, runs); err != nil {
+		return nil, "", err
+	}
+
+	selected := func(stack addrs.StackRef) bool {
+		return within.Has(stack) && (len(stacks) == 0 || isSelected(stacks, stack) || isSelected(stacks, addrs.Outermost(stack)))
+	}
+	found, err := runchanges.OfResource(ctx, history, runs, selected, f.resource)
+	if err != nil {
+		return nil, "", err
+	}
+
 	if f.audit.given() {
 		wide := *f
 		wide.Limit = max(len(all), 1)
-		audited, _, err := auditedRuns(ctx, b, &wide, stacks)
+		audited, _, err := auditedRuns(ctx, b, &wide, nil)
 		if err != nil {
 			return nil, "", err
 		}
@@ -37,13 +46,7 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []ad
 			return !slices.ContainsFunc(audited, func(e views.RunEntry) bool { return e.RunID == h.Root })
 		})
 	}
-	if err := history.Prefetch(ctx, runs); err != nil {
-		return nil, "", err
-	}
-	found, err := runchanges.OfResource(ctx, history, runs, f.resource)
-	if err != nil {
-		return nil, "", err
-	}
+
 	entries := []views.RunEntry{}
 	for _, h := range runs {
 		if resources := found[h.RunID]; len(resources) > 0 {

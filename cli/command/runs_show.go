@@ -139,7 +139,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.
 	return doc, nil
 }
 
-// addChanges adds a run's diff to its description, and to each operation the construct path and the names of the changed properties.
+// addChanges adds a run's diff to its description, and to each operation the construct path, the changed properties and the effect.
 func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.RunDetailDocument) (err error) {
 	if doc.Command == runlog.CommandPlan {
 		doc.Plan, err = runchanges.Plans(ctx, b.plane, doc.RunID)
@@ -160,6 +160,7 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 		byID[run.RunID] = run
 	}
 	values, err := runchanges.Read(ctx, b.plane, past.Runs, runchanges.Values{})
+	effects := runchanges.NewEffects(log, past.Runs...)
 	lacking := false
 	for _, r := range doc.Runs {
 		run := byID[r.RunID]
@@ -167,10 +168,17 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 			continue
 		}
 		for i, o := range r.Operations {
-			if op := run.Op(o.Operation); op != nil {
-				r.Operations[i].ConstructPath = op.ConstructPath
-				r.Operations[i].Properties = op.Properties
+			op := run.Op(o.Operation)
+			if op == nil {
+				continue
 			}
+			effect, err := effects.Of(ctx, run, op)
+			if err != nil {
+				return err
+			}
+			r.Operations[i].ConstructPath = op.ConstructPath
+			r.Operations[i].Properties = runchanges.PropertiesOf(op)
+			r.Operations[i].Effect = effect
 		}
 		if view, ok := values.View(run); ok {
 			doc.Plan = append(doc.Plan, view)

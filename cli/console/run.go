@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -40,7 +40,7 @@ type watchedRun struct {
 	root runlog.Header
 	// changes caches the property changes that were fetched from a control plane, by run ID. An entry is nil if the control plane returned
 	// none.
-	changes map[string][]diff.Change
+	changes runchanges.Values
 }
 
 // update is the response when the page polls a run's progress. It normally holds only what has changed since the revision number that the
@@ -89,7 +89,7 @@ func lineOf(e runlog.Event) line {
 func (s *Server) watch(ctx context.Context, id string) (w *watchedRun, release func(), err error) {
 	w, release = s.runs.acquire(id)
 	if w.Timeline == nil {
-		*w = watchedRun{Timeline: timeline.New(id), reading: rand.Text(), sources: map[string]string{}, changes: map[string][]diff.Change{}}
+		*w = watchedRun{Timeline: timeline.New(id), reading: rand.Text(), sources: map[string]string{}, changes: runchanges.Values{}}
 	}
 	if err = w.Refresh(ctx, s.history); errors.Is(err, runlog.ErrNotFound) {
 		if _, err = s.history.Find(ctx, []string{id}); err == nil {

@@ -71,8 +71,8 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 		}
 	}
 	out := map[string][]difference{}
-	for runID, changes := range byRun {
-		for id, properties := range planview.Properties(changes, options) {
+	for runID, stored := range byRun {
+		for id, properties := range planview.Properties(stored.Changes, options) {
 			if len(properties) > 0 {
 				out[runID+"/"+id] = collections.Map(properties, differenceOf)
 			}

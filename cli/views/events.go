@@ -40,6 +40,8 @@ func (p *progress) pastLine(e runlog.Event) (line, bool) {
 		return ln, true
 	case e.Type == runlog.Drifted:
 		return p.opLine(e, toneWarn, "drifted ("+e.Action+")"), true
+	case e.Type == runlog.Moved:
+		return p.opLine(e, toneGood, "moved"), true
 	case e.Type == runlog.DriftChecked:
 		return line{at: e.Time, verb: "checked", name: "stack " + p.stackName(e), detail: Clean(e.Message)}, true
 	case e.Type == runlog.RunFinished:

@@ -125,11 +125,15 @@ type OperationDocument struct {
 	Unfinished bool `json:"unfinished,omitempty"`
 	// Stopped is true if the status is FAILED only because the run has stopped the operation.
 	Stopped bool `json:"stopped,omitempty"`
+	// Effect says what has become of the change. It is empty if the run's events have expired.
+	Effect runchanges.Effect `json:"effect,omitempty"`
 }
 
 // statusWord returns the status that people see.
 func (o OperationDocument) statusWord() string {
 	switch {
+	case o.Effect == runchanges.RolledBack:
+		return "ROLLED BACK"
 	case o.Stopped && o.Unfinished:
 		return "UNFINISHED"
 	case o.Stopped:
@@ -287,13 +291,17 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 			s.cause(r.RunEntry, "  ")
 		}
 		inDiff := slices.ContainsFunc(d.Plan, func(v plan.StackView) bool { return slices.Contains(r.stacks, plan.StackOf(v)) })
-		if !inDiff || r.Result != runlog.ResultSucceeded || s.Verbose {
+		undone := slices.ContainsFunc(r.Operations, func(o OperationDocument) bool { return o.Effect == runchanges.RolledBack })
+		if !inDiff || r.Result != runlog.ResultSucceeded || undone || s.Verbose {
 			s.operations(cmp.Or(r.Stacks...), r.Operations, !inDiff)
 		}
 	}
 	if len(d.Plan) > 0 {
 		_, _ = fmt.Fprintln(s.Out)
 		s.WarningsBeside(planview.ShownBy(d.Plan), d.Warnings)
+		if len(d.Runs) > 0 && d.Result != "" && d.Result != runlog.ResultSucceeded {
+			s.Out.printWrapped("These changes were planned. The statuses above say which of them were applied.\n", 0)
+		}
 		s.Plan(s.Out, d.Plan, Detail)
 	}
 	if d.Next != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -74,8 +75,17 @@ func regionsOf(stacks []addrs.StackRef) []string {
 func changesOf(e RunEntry) string {
 	var parts []string
 	for _, r := range e.Resources {
-		name := addrs.InStack(cmp.Or(e.Stacks...), r.LogicalID, r.ConstructPath)
-		parts = append(parts, texts.JoinNonEmpty(": ", r.Action+" "+name, strings.Join(r.Properties, ", ")))
+		stack := cmp.Or(e.Stacks...)
+		name := addrs.InStack(stack, r.LogicalID, r.ConstructPath)
+		if r.Move != nil {
+			name = runchanges.NameOf(r.Move.From, stack) + " to " + runchanges.NameOf(r.Move.To, stack)
+		}
+
+		part := texts.JoinNonEmpty(": ", r.Action+" "+name, strings.Join(r.Properties, ", "))
+		if r.Effect != runchanges.Applied {
+			part += " (" + string(r.Effect) + ")"
+		}
+		parts = append(parts, part)
 	}
 	countsResources := !slices.Contains(tasks.ReadingCommands, e.Command) && !audit.PublishesOnly(e.Audit)
 	notCounted := e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || !countsResources)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -24,13 +25,20 @@ func DriftReport(ctx context.Context, e *Engine, runID string) ([]byte, error) {
 }
 
 // reportDrift gives the report of --on-drift to the caller. It has live values, so it stays apart from the plans, which approvers and
-// saved plans get. report may be nil.
-func (e *Engine) reportDrift(ctx context.Context, req request.Request, report *tasks.DriftReport) error {
-	if report == nil {
+// saved plans get. Everybody else gets only the events. found may be nil.
+func (e *Engine) reportDrift(ctx context.Context, req request.Request, found *planner.DriftFound) error {
+	if found == nil {
 		return nil
 	}
+
 	runID := req.RunID
-	body, err := format.Marshal(report)
+	for i := range found.Events {
+		ev := &found.Events[i]
+		ev.RunID, ev.Root, ev.Command = runID, runID, req.Command
+	}
+	e.events().Write(ctx, found.Events...)
+
+	body, err := format.Marshal(found.Report)
 	switch {
 	case err != nil:
 	case req.From == "":

@@ -3,7 +3,8 @@
 // Every caller may read a run's events, which name its resources and their changed properties. The values are in the run's stored plan. A
 // control plane shows them to the caller that requested the plan, and to callers who may read the stack's state.
 //
-// runchanges.go reads the values, view.go rebuilds a run's plan, and resource.go finds the runs that changed a resource.
+// runchanges.go reads the values, view.go rebuilds a run's plan, and effect.go says what has become of each change.
+// resource.go finds the runs that changed a resource, and moves.go follows it through its moves.
 // history.go adds the runs of --direct to the run log of a control plane.
 package runchanges
 
@@ -25,9 +26,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Values holds redacted property changes by the ID of a stack's run. A run has none if they are not stored, or if the caller may not
-// read them.
-type Values map[string][]diff.Change
+// Values holds redacted changes by the ID of a stack's run. A run has none if they are not stored, or if the caller may not read them.
+type Values map[string]Stored
+
+// Stored has the changes of a run's properties and outputs.
+type Stored struct {
+	Changes []diff.Change
+	Outputs []diff.OutputChange
+}
 
 // Read returns the property changes of the runs of a timeline. queried caches the responses of a control plane, and must not be nil.
 func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Values) (Values, error) {
@@ -54,7 +60,7 @@ func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Valu
 		}
 		for _, v := range plans[from] {
 			if from == run.RunID || run.Stack == (addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
-				values[run.RunID] = v.Changes
+				values[run.RunID] = Stored{Changes: v.Changes, Outputs: v.Outputs}
 				break
 			}
 		}
@@ -68,7 +74,7 @@ func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Valu
 			return nil, err
 		}
 		for _, runID := range some {
-			queried[runID] = response.Changes[runID]
+			queried[runID] = Stored{Changes: response.Changes[runID], Outputs: response.Outputs[runID]}
 		}
 	}
 	maps.Copy(values, queried)
@@ -95,7 +101,9 @@ func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView
 	return plans, nil, err
 }
 
-// Lacks reports whether a run changes properties whose values are missing.
+// Lacks reports whether a run changes properties or outputs whose values are missing.
 func (v Values) Lacks(run *timeline.Run) bool {
-	return v[run.RunID] == nil && slices.ContainsFunc(run.Ops, func(op *timeline.Op) bool { return len(op.Properties) > 0 })
+	stored := v[run.RunID]
+	changesProperties := slices.ContainsFunc(run.Ops, func(op *timeline.Op) bool { return len(op.Properties) > 0 })
+	return (changesProperties && stored.Changes == nil) || (len(run.Outputs) > 0 && len(stored.Outputs)+len(stored.Changes) == 0)
 }

@@ -249,20 +249,22 @@ func text(v any) string {
 	return string(body)
 }
 
-// importers finds the stacks that import values from the given stack. Imports are not indexed, so it reads the state of every stack in the
-// account.
+// importers finds the stacks that import an export or read an output of the given stack. Neither is indexed, so it reads the state of every
+// stack in the account.
 func (r Reader) importers(ctx context.Context, ref addrs.StackRef) (*ImportedBy, error) {
 	files, _, err := r.open(ctx, ref)
 	if err != nil {
 		return nil, err
 	}
-	found, unread, err := files.FindImporters(ctx, nil)
+	found, unread, err := files.FindReaders(ctx)
 	if err != nil {
 		return nil, err
 	}
 	out := &ImportedBy{Imports: []Import{}, Unread: len(unread)}
 	for _, i := range found {
-		out.Imports = append(out.Imports, Import{Name: i.ExportName, Stack: r.visible(ref.Account, i.Region, i.Stack)})
+		if !i.Weak || i.SourceStack == ref.Name { // A nested stack's outputs are on its own page.
+			out.Imports = append(out.Imports, Import{Name: i.Name, Output: i.Weak, Stack: r.visible(ref.Account, i.Region, i.Stack)})
+		}
 	}
 	return out, nil
 }

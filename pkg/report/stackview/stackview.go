@@ -78,8 +78,10 @@ type Response struct {
 	Template string `json:"template,omitempty"`
 	// Changes is keyed by run ID. It leaves out the runs whose values the caller may not read.
 	Changes map[string][]diff.Change `json:"changes,omitempty"`
-	Groups  []stackgroup.Group       `json:"groups,omitempty"`
-	Direct  []DirectRun              `json:"direct,omitempty"`
+	// Outputs has the changed outputs of the same runs.
+	Outputs map[string][]diff.OutputChange `json:"outputs,omitempty"`
+	Groups  []stackgroup.Group             `json:"groups,omitempty"`
+	Direct  []DirectRun                    `json:"direct,omitempty"`
 	// Plans and Warnings are empty if the caller may not read all of the plans.
 	Plans    []plan.StackView `json:"plans,omitempty"`
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
@@ -126,7 +128,7 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 	case q.Subject == Check && len(q.Stacks) <= MaxReads:
 		out.Check = r.check(ctx, q.Stacks)
 	case q.Subject == Changes && len(q.Runs) <= MaxReads:
-		out.Changes, err = r.changes(ctx, q.Runs)
+		out.Changes, out.Outputs, err = r.changes(ctx, q.Runs)
 	case q.Subject == Waiting && len(q.Runs) == 1:
 		out.Plans, out.Warnings, err = r.waiting(ctx, q.Runs[0])
 	case q.Subject == DirectRuns && r.DirectLog != nil && len(q.Runs) <= MaxReads && len(q.Stacks) <= 1:

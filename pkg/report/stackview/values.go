@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -136,21 +137,26 @@ func maskLiteralSecrets(document map[string]any) {
 	}
 }
 
-func (r Reader) changes(ctx context.Context, runIDs []string) (map[string][]diff.Change, error) {
-	found := make([][]diff.Change, len(runIDs))
+func (r Reader) changes(ctx context.Context, runIDs []string) (map[string][]diff.Change, map[string][]diff.OutputChange, error) {
+	found := make([]*plan.StackView, len(runIDs))
 	errs := make([]error, len(runIDs))
 	each(len(runIDs), func(i int) { found[i], errs[i] = r.changesOf(ctx, runIDs[i]) })
-	out := map[string][]diff.Change{}
+
+	changes := map[string][]diff.Change{}
+	outputs := map[string][]diff.OutputChange{}
 	for i, id := range runIDs {
-		if found[i] != nil {
-			out[id] = found[i]
+		if found[i] != nil && found[i].Changes != nil {
+			changes[id] = found[i].Changes
+		}
+		if found[i] != nil && found[i].Outputs != nil {
+			outputs[id] = found[i].Outputs
 		}
 	}
-	return out, errors.Join(errs...)
+	return changes, outputs, errors.Join(errs...)
 }
 
 // changesOf returns the redacted changes of a stack's run. It returns nil if the caller may not read them, or if they are not stored.
-func (r Reader) changesOf(ctx context.Context, runID string) ([]diff.Change, error) {
+func (r Reader) changesOf(ctx context.Context, runID string) (*plan.StackView, error) {
 	if !plainName().MatchString(runID) {
 		return nil, nil
 	}
@@ -170,7 +176,7 @@ func (r Reader) changesOf(ctx context.Context, runID string) ([]diff.Change, err
 	}
 	for _, v := range views {
 		if v.Stack == "" || h.Stack == (addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
-			return v.Changes, nil
+			return &v, nil
 		}
 	}
 	return nil, nil

@@ -53,6 +53,9 @@ type Op struct {
 	Requests []requestlog.Request `json:"-"`
 	// SecretHandler is that of any event of the operation.
 	SecretHandler string `json:"-"`
+	// Overwritten and Reverted are those of the event with which the operation has succeeded.
+	Overwritten []string `json:"-"`
+	Reverted    []string `json:"-"`
 	// Revision is the value that Timeline.Revision had when the operation last changed.
 	Revision int `json:"-"`
 }
@@ -63,6 +66,10 @@ type Run struct {
 	// PlanRun is the ID of the run whose plan was shown before this run started.
 	PlanRun string
 	Ops     []*Op
+	// Outputs are the names of the outputs and exports that the run has planned to change.
+	Outputs []string
+	// Moves are the events that have a runlog.Move, and Checks those that report the result of a drift check.
+	Moves, Checks []runlog.Event
 	// Abandoned is true if the run has not ended and no process is executing it any more.
 	Abandoned bool
 
@@ -150,6 +157,7 @@ func (c *Timeline) add(r *Run, e runlog.Event) {
 	c.Revision++
 	if e.Outline != nil {
 		r.PlanRun = cmp.Or(r.PlanRun, e.Outline.PlanRun)
+		r.Outputs = append(r.Outputs, e.Outline.Outputs...)
 		for _, planned := range e.Outline.Operations {
 			op := c.changed(r, planned.ID)
 			op.PlannedOp = planned
@@ -159,6 +167,12 @@ func (c *Timeline) add(r *Run, e runlog.Event) {
 	e.Outline = nil
 	if e.Type != runlog.PlannedMore {
 		c.Events = append(c.Events, e)
+	}
+	if e.Move != nil {
+		r.Moves = append(r.Moves, e)
+	}
+	if e.Type == runlog.Drifted || e.Type == runlog.DriftChecked {
+		r.Checks = append(r.Checks, e)
 	}
 	if e.ChildRun != "" {
 		c.include(e.ChildRun)
@@ -217,6 +231,8 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	if ends {
 		op.End = e.Time.UnixMilli()
 		op.StabilizingMs = e.SettlingMs
+		op.Overwritten = e.Overwritten
+		op.Reverted = e.Reverted
 	}
 }
 

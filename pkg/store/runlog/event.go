@@ -50,8 +50,11 @@ const (
 	RunFinished     EventType = "RUN_FINISHED"
 	// Drifted reports that a resource was modified or deleted, and the event's Action says which. Message lists the drifted properties.
 	Drifted EventType = "RESOURCE_DRIFTED"
-	// DriftChecked has the summary of a stack's drift check.
+	// DriftChecked has the summary of a stack's drift check. Under --on-drift, a plan or a deployment emits both events for its stacks,
+	// with one Time for a whole check. Counts.Skipped is then the number of resources that could not be read.
 	DriftChecked EventType = "DRIFT_CHECKED"
+	// Moved reports a Move that a deployment has made before it changed its stacks. The event is about the new address.
+	Moved EventType = "RESOURCE_MOVED"
 )
 
 // Event is one entry in a run's timeline. It has metadata, and never a property value.
@@ -98,6 +101,26 @@ type Event struct {
 	SecretHandler string `json:"secretHandler,omitempty"`
 	// Requests are the last requests to AWS of the attempt that ended with Error.
 	Requests []requestlog.Request `json:"requests,omitempty"`
+	// Overwritten names the properties whose live values an update has overwritten, and that its rollback restores. Reverted names those
+	// whose drift it has reverted under --on-drift, which no rollback undoes. Both are set on RESOURCE_SUCCEEDED.
+	Overwritten []string `json:"overwritten,omitempty"`
+	Reverted    []string `json:"reverted,omitempty"`
+	// Move is set if the resource has got another address in the state. Releases up to 0.11.0 have not set it.
+	Move *Move `json:"move,omitempty"`
+}
+
+// Move has the old and the new address of a resource. Both are in the account and the region of the event.
+type Move struct {
+	From MoveEnd `json:"from"`
+	To   MoveEnd `json:"to"`
+}
+
+// MoveEnd is an address of a moved resource.
+type MoveEnd struct {
+	// Stack may be a nested stack.
+	Stack         string `json:"stack"`
+	LogicalID     string `json:"logicalId"`
+	ConstructPath string `json:"constructPath,omitempty"`
 }
 
 // EventID builds a deterministic event ID of the form "wave.subject.type.attempt", so IDs sort by wave. A wave is a group of operations

@@ -10,6 +10,8 @@ type Outline struct {
 	// PlanRun is the ID of the earlier plan run whose result the user saw before starting this run.
 	PlanRun    string      `json:"planRun,omitempty"`
 	Operations []PlannedOp `json:"operations"`
+	// Outputs are the names of the stack's outputs and exports that change.
+	Outputs []string `json:"outputs,omitempty"`
 }
 
 // PlannedOp is one operation of an Outline.

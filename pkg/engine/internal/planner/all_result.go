@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -29,8 +28,8 @@ type Deployment struct {
 	Cleanups map[string][]string
 	// Turns has the groups of stacks that write one setting, and so must run one after another. It is set together with Order.
 	Turns [][]addrs.StackRef
-	// Drift is the report of --on-drift, or nil. It has live values, so it is only for the caller.
-	Drift *tasks.DriftReport
+	// Drift is what --on-drift has found, or nil.
+	Drift *DriftFound
 
 	// accepted is request.Planned.Accepted for the runs of all stacks.
 	accepted []plan.Consent
@@ -57,7 +56,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 	if d.leaving != nil && !d.leaving.impossible && len(d.plans) > 0 {
 		d.plans[0].leftOut = d.leaving.stacks
 	}
-	result := &Deployment{Request: asked, Plans: d.plans, Drift: d.drift.report(), keptKeys: d.req.KeptKeys}
+	result := &Deployment{Request: asked, Plans: d.plans, Drift: d.drift.found(), keptKeys: d.req.KeptKeys}
 	result.Request.Stacks = d.req.Stacks
 	result.Request.Assets = d.req.Assets
 	valid := !d.diags.HasErrors()

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -51,7 +52,7 @@ func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 
 // display adds the data that is only shown to users: the origins of resources, the property changes and the changes of access.
 func (p *Stack) display(from *origins, planRun string) {
-	d := runstore.Display{PlanRun: planRun, Origins: map[string]construct.Origin{}}
+	d := runstore.Display{PlanRun: planRun, Outputs: plancheck.Outputs(p.View), Origins: map[string]construct.Origin{}}
 	for i, c := range p.View.Changes {
 		if c.Action != diff.ActionCreate && len(c.Changes) > 0 {
 			d.Changes = append(d.Changes, c)
@@ -109,14 +110,14 @@ func (p *Stack) nameRetained() {
 	}
 }
 
-// Views returns the redacted plans of a plan run, in stack order. For the run of a stack that changes properties, it returns one view that
-// has only those changes.
+// Views returns the redacted plans of a plan run, in stack order. For the run of a stack that changes properties or outputs, it returns one
+// view that has only those changes.
 func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan.StackView, error) {
 	var views runstore.PlanViews
 	err := runstore.Get(ctx, objects, runstore.ViewsKey(runID), &views)
 	var file File
-	if runstore.IsAbsent(err) && runstore.Get(ctx, objects, runstore.PlanKey(runID), &file) == nil && len(file.Display.Changes) > 0 {
-		return []plan.StackView{{Changes: file.Display.Changes}}, nil
+	if runstore.IsAbsent(err) && runstore.Get(ctx, objects, runstore.PlanKey(runID), &file) == nil && len(file.Display.Changes)+len(file.Display.Outputs) > 0 {
+		return []plan.StackView{{Changes: file.Display.Changes, Outputs: file.Display.Outputs}}, nil
 	}
 	for i, v := range views.Views {
 		id := runstore.StackID(addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})

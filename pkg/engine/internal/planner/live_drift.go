@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -49,6 +50,8 @@ type checkedStack struct {
 	plan  *Stack
 	// seen has the resources in the order of their logical IDs, without the drift that the app has taken over.
 	seen []observer.Observation
+	// events has an event for each drifted resource, whatever the app says.
+	events []runlog.Event
 	// busy is true if another run may have changed the resources.
 	busy bool
 	// ignoredTags has the saved and the new lists of the stack and of the stacks around it.
@@ -151,6 +154,13 @@ func (d *deployment) observeStack(ctx context.Context, c *checkedStack, rec *sta
 	c.seen = o.ObserveAll(ctx, all, slices.Sorted(maps.Keys(all)), driftConcurrency)
 	for i := range c.seen {
 		seen := &c.seen[i]
+		if seen.Status == tasks.Modified || seen.Status == tasks.Deleted {
+			c.events = append(c.events, runlog.Event{
+				Type: runlog.Drifted, LogicalID: seen.LogicalID, ResourceType: seen.Type, PhysicalID: seen.PhysicalID, Action: seen.Status,
+				Message: strings.Join(drift.Properties(seen.Differences), ", "), Origin: construct.NewOrigin(seen.Subject.ConstructPath(), ""),
+			})
+		}
+
 		desired, declared := c.desired(seen.LogicalID)
 		if declared {
 			seen.Differences = seen.Subject.NotTakenOver(seen.Differences, desired)
@@ -221,20 +231,57 @@ func (check driftCheck) fill(u *liveUpdate) bool {
 	return false
 }
 
-// report returns the report for the caller, or nil if nothing was checked.
-func (check driftCheck) report() *tasks.DriftReport {
+// DriftFound is the result of --on-drift.
+type DriftFound struct {
+	// Report has live values, so it is only for the caller.
+	Report tasks.DriftReport
+	// Events say as much as those of `slipway drift`. They lack their run and their time.
+	Events []runlog.Event
+}
+
+// found returns nil if nothing was checked.
+func (check driftCheck) found() *DriftFound {
 	if check == nil {
 		return nil
 	}
-	report := &tasks.DriftReport{Stacks: []tasks.DriftStack{}}
+
+	report := tasks.DriftReport{Stacks: []tasks.DriftStack{}}
+	var events []runlog.Event
 	for _, c := range check {
 		s := tasks.DriftStack{Stack: c.ref.Name, Account: c.ref.Account, Region: c.ref.Region, Resources: []tasks.Finding{}}
 		for _, seen := range c.seen {
 			seen.AddTo(&s)
 		}
 		report.Stacks = append(report.Stacks, s)
+		if !c.busy {
+			events = append(events, c.completeEvents()...)
+		}
 	}
-	return new(report.Masked())
+	return &DriftFound{Report: report.Masked(), Events: events}
+}
+
+// completeEvents returns the events of a stack's check. A deployment checks again after a wait, so their IDs depend on the findings.
+func (c *checkedStack) completeEvents() []runlog.Event {
+	counts := runlog.Counts{Drifted: len(c.events)}
+	for _, seen := range c.seen {
+		if seen.Failed {
+			counts.Skipped++
+		}
+	}
+	summary := fmt.Sprintf("%d of %s drifted", counts.Drifted, texts.Plural(len(c.seen), "resource"))
+	events := append(slices.Clone(c.events), runlog.Event{Type: runlog.DriftChecked, Counts: &counts, Message: summary})
+
+	findings := []string{runstore.StackID(c.ref), fmt.Sprint(counts.Skipped)}
+	for _, e := range events {
+		findings = append(findings, e.LogicalID, e.Action, e.Message)
+	}
+	subject := "drift-" + runstore.Digest(findings...)[:12]
+	for i := range events {
+		e := &events[i]
+		e.ID = runlog.EventID(0, subject, e.Type, i)
+		e.Stack, e.Account, e.Region = c.ref.Name, c.ref.Account, c.ref.Region
+	}
+	return events
 }
 
 // planReverts turns the reverts that the deployment has decided on into updates.

@@ -238,7 +238,9 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 	for _, m := range r.moves {
 		e := m.edit()
 		e.ToPath = r.declared(m.to).DisplayPath()
-		report.Edits = append(report.Edits, draft.EmitEdit(m.from.stack, e))
+		report.Edits = append(report.Edits, e)
+		from, to := m.from.deployed(), r.declared(m.to)
+		m.from.stack.EmitMove(e, from, to)
 		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)
 		} else {
@@ -248,7 +250,7 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 			m.to.stack.Working.CarryUnstable(m.from.stack.Working, m.from.id)
 			m.to.stack.Working.CarryStale(m.from.stack.Working, m.from.id, m.to.id)
 			m.from.stack.Working.Forget(m.from.id)
-			draft.EmitEdit(m.to.stack, e)
+			m.to.stack.EmitMove(e, from, to)
 		}
 	}
 	for _, st := range r.stacks {

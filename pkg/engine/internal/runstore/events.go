@@ -88,6 +88,10 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 	if op.Status == runlog.OpFailed {
 		ev.Requests = op.Requests
 	}
+	if t == runlog.OpDone {
+		ev.Overwritten = DecodeOverwritten(op.Overwritten).Properties()
+		ev.Reverted = cmp.Or(in.Revert, &Revert{}).Properties
+	}
 	if op.Status.Ended() {
 		ev.DurationMs = DurationMs(op.StartedAt, op.FinishedAt)
 		if !op.AcceptedAt.IsZero() {

@@ -25,7 +25,9 @@ type Display struct {
 	Origins map[string]construct.Origin `json:"origins,omitempty"`
 	// Changes are the redacted changes of properties.
 	Changes []diff.Change `json:"changes,omitempty"`
-	PlanRun string        `json:"planRun,omitempty"`
+	// Outputs are the redacted changes of outputs and exports.
+	Outputs []diff.OutputChange `json:"outputs,omitempty"`
+	PlanRun string              `json:"planRun,omitempty"`
 }
 
 // Label returns the name under which the plan shows a resource.
@@ -34,12 +36,19 @@ func (d Display) Label(logicalID string) string { return d.Origins[logicalID].La
 // OutlineEvents adds a plan's outline to the event that announces the plan. Operations that don't fit go into further events.
 func (d Display) OutlineEvents(first runlog.Event, p plan.Plan) []runlog.Event {
 	first.Total = len(p.Operations)
-	if first.Total > 0 {
-		first.Outline = &runlog.Outline{PlanRun: d.PlanRun}
+	if first.Total+len(d.Outputs) > 0 {
+		first.Outline = &runlog.Outline{PlanRun: d.PlanRun, Operations: []runlog.PlannedOp{}}
 	}
+	size := 0
+	if first.Type == runlog.Planned {
+		for _, o := range d.Outputs[:min(len(d.Outputs), maxNames)] {
+			first.Outline.Outputs = append(first.Outline.Outputs, o.Name)
+			size += len(o.Name)
+		}
+	}
+
 	list := []runlog.Event{first}
 	outline := first.Outline
-	size := 0
 	changed := d.changed()
 	for _, op := range p.Operations {
 		after := slices.Concat(op.DependsOn, op.After)

@@ -10,8 +10,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -38,8 +40,12 @@ func (s *Session) headerOf(ref addrs.StateAddress) runlog.Header {
 func (s *Session) gatherEvents() {
 	f := s.file
 	for _, st := range s.opened {
+		if s.inDeployment() {
+			s.gatherMoves(st)
+			continue
+		}
 		changed := st.changed() && !s.DryRun
-		if (len(st.events) == 0 && !changed) || s.inDeployment() {
+		if len(st.events) == 0 && !changed {
 			continue
 		}
 		h := s.headerOf(st.State())
@@ -65,6 +71,37 @@ func (s *Session) gatherEvents() {
 		}
 		st.events = nil
 	}
+}
+
+// gatherMoves makes events of the deployment from the moves into a stack. They stay whatever becomes of the stack's own run.
+func (s *Session) gatherMoves(st *Stack) {
+	for _, queued := range st.events {
+		if queued.Move == nil || queued.Move.To.Stack != st.Name {
+			continue
+		}
+
+		to := queued.Move.To
+		ev := runstore.RunEvent(s.header, 0, runlog.Moved)
+		ev.ID = runlog.EventID(0, "move-"+runstore.Digest(runstore.StackID(st.StackRef), to.LogicalID)[:12], runlog.Moved, 0)
+		ev.Time = queued.Time
+		ev.Stack, ev.Account, ev.Region = st.Name, st.Account, st.Region
+		ev.LogicalID, ev.ResourceType, ev.ConstructPath = to.LogicalID, queued.ResourceType, to.ConstructPath
+		ev.Action = tasks.Moved
+		ev.Move = queued.Move
+		s.file.Events = append(s.file.Events, ev)
+	}
+	st.events = nil
+}
+
+// EmitMove emits the event of an edit that gives a resource another address.
+func (st *Stack) EmitMove(e tasks.Edit, from, to moves.Resource) {
+	end := func(r moves.Resource) runlog.MoveEnd {
+		return runlog.MoveEnd{Stack: r.Stack, LogicalID: r.LogicalID, ConstructPath: construct.NewOrigin(r.Path, "").ConstructPath}
+	}
+	st.Emit(runlog.Event{
+		Type: runlog.OpDone, Action: e.Action, LogicalID: e.LogicalID, ResourceType: e.Type, PhysicalID: e.PhysicalID, Message: e.Detail(),
+		Move: &runlog.Move{From: end(from), To: end(to)},
+	})
 }
 
 // count adds an event to the counts. A task creates and deletes no resources, so every completed operation counts as an update.

@@ -57,7 +57,11 @@ func Move(ctx context.Context, s *Session) error {
 	} else {
 		st.Working.Rename(in.From, in.To)
 	}
-	s.Report = tasks.EditReport{Edits: []tasks.Edit{recordEdit(st, in.From, r, tasks.Edit{Action: tasks.Moved, To: in.To})}}
+	edit := tasks.Edit{
+		Action: tasks.Moved, Stack: st.Name, Account: st.Account, LogicalID: in.From, Type: r.ResourceType, PhysicalID: r.PhysicalID, To: in.To,
+	}
+	st.EmitMove(edit, moves.Resource{Stack: st.Name, LogicalID: in.From}, moves.Resource{Stack: st.Name, LogicalID: in.To})
+	s.Report = tasks.EditReport{Edits: []tasks.Edit{edit}}
 	if len(unused) == 1 {
 		return nil
 	}
