@@ -2,10 +2,8 @@ package command
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
+	"github.com/slipway-cdk/slipway/pkg/rollout/flowfile"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
@@ -47,15 +45,11 @@ func (f *flowFlags) register(fs *pflag.FlagSet) {
 // order builds the request that starts a rollout. It reads the flow (the file that lists the rollout's steps), and the files that the flags
 // name.
 func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err error) {
-	o = &spec.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: versionsOf(nil)}
+	o = &spec.Order{Name: filepath.Base(flow), Organization: "1", VersionSet: flowfile.VersionSet(nil)}
 	if err := readDocument(ctx, flow, &o.Flow); err != nil {
 		return nil, err
 	}
-	environments := map[string]any{}
-	for name := range spec.Members(o.Flow, "environments") {
-		environments[name] = map[string]any{} // an empty environment uses the default account and region
-	}
-	o.Environments = environments
+	o.Environments = flowfile.DefaultEnvironments(o.Flow)
 	if err := errors.Join(readDocument(ctx, f.Environments, &o.Environments), readDocument(ctx, f.VersionSet, &o.VersionSet)); err != nil {
 		return nil, err
 	}
@@ -144,13 +138,10 @@ func addApp(ctx context.Context, b *backend, f *flowFlags, o *spec.Order) (asm *
 		return nil, s, err
 	}
 	if f.VersionSet == "" {
-		o.VersionSet = versionsOf(stacks)
+		o.VersionSet = flowfile.VersionSet(stacks)
 	}
-	s.Parameters = map[string]map[string]map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		if s.Parameters[name], err = assign(values[name], asm.Stacks); err != nil {
-			return nil, s, err
-		}
+	if s.Parameters, err = values.Assign(asm); err != nil {
+		return nil, s, err
 	}
 	return asm, s, printAnnotations(b.Streams, stacks, f.app)
 }
@@ -161,13 +152,7 @@ func rolloutSettings(inv *invocation) (map[string]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	var settings map[string]any
-	body, err := format.Marshal(o) // Marshaling omits the options that are not set.
-	if err != nil {
-		return nil, err
-	}
-	err = format.Unmarshal(body, &settings)
-	return settings, err
+	return flowfile.Settings(o)
 }
 
 // assignAccount applies --account to each of the rollout's environments that specifies neither an account nor an IAM role.
@@ -184,24 +169,10 @@ func assignAccount(o *spec.Order, account string) {
 
 // values collects the template parameter values of a rollout, both from the definitions of its environments and from the command line. It
 // removes the values from those definitions in o.
-func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
-	values := map[string][]given{}
-	for name, environment := range spec.Members(o.Environments) {
-		written := spec.Members(environment)["parameters"]
-		if written == nil {
-			continue
-		}
-		delete(spec.Members(environment), "parameters")
-		body, _ := format.Marshal(written) // The value was decoded from JSON, so it can be encoded.
-		list, problem := parseParameters(body)
-		if problem != "" {
-			return nil, refusal("invalid_parameters_file", "the parameters of the environment "+name+" can't be read: "+problem,
-				`They are {"Key": "Value"} or {"Stack": {"Key": "Value"}}.`)
-		}
-		for _, one := range list {
-			one.from = "the environment " + name
-			values[name] = append(values[name], one)
-		}
+func (f *flowFlags) values(o *spec.Order) (flowfile.Parameters, error) {
+	values, err := flowfile.TakeParameters(o)
+	if err != nil {
+		return nil, err
 	}
 	for _, text := range f.Parameters {
 		name, rest, _ := strings.Cut(text, "/")
@@ -212,15 +183,4 @@ func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 		values[name] = append(values[name], list...)
 	}
 	return values, nil
-}
-
-// versionsOf describes which version of each stack the rollout deploys. A stack's version is the SHA-256 digest of its template. The digest
-// also changes if an asset changes, because the template contains the asset hashes.
-func versionsOf(stacks []*assembly.Stack) any {
-	services := []any{}
-	for _, s := range stacks {
-		artifact := map[string]any{"name": "template", "version": fmt.Sprintf("%x", sha256.Sum256(s.Template)), "source": map[string]any{"type": "cloud_assembly"}}
-		services = append(services, map[string]any{"name": s.DisplayName, "artifacts": []any{artifact}})
-	}
-	return map[string]any{"services": services}
 }

@@ -20,7 +20,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/parametervalues"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/rollout/flowfile"
 )
 
 // schemaTitles holds custom titles for the schemas of some JSON documents. The default title only lists the commands that print the document,
@@ -57,7 +59,7 @@ func parametersSchema(t *testing.T) {
 	}
 	shapes.Keep(t, "parameters-file", "The file of --parameters-file", &shapes.Schema{AnyOf: []*shapes.Schema{shapes.MapOf(orStack), {Type: "array", Items: entry}}})
 	read := func(b []byte) error {
-		if _, problem := parseParameters(b); problem != "" {
+		if _, problem := parametervalues.Parse(b, ""); problem != "" {
 			return errors.New(problem)
 		}
 		return nil
@@ -121,7 +123,7 @@ func TestTheExamplesFitTheirSchemas(t *testing.T) {
 			t.Errorf("%s does not match its schema: %v", path, err)
 		}
 	}
-	body, _ := json.Marshal(versionsOf([]*assembly.Stack{{DisplayName: "Web"}}))
+	body, _ := json.Marshal(flowfile.VersionSet([]*assembly.Stack{{DisplayName: "Web"}}))
 	if err := shapes.CheckPrinted("version-set-file", body); err != nil {
 		t.Error(err)
 	}

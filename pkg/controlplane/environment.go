@@ -27,6 +27,8 @@ const (
 	RunStateMachineVariable = "RUN_STATE_MACHINE_ARN"
 	// RolloutStateMachineVariable is the ARN of the state machine that executes rollouts.
 	RolloutStateMachineVariable = "ROLLOUT_STATE_MACHINE_ARN"
+	// RolloutFunctionVariable is the name of the rollout function, which the planner invokes for an upload with a flow.
+	RolloutFunctionVariable = "ROLLOUT_FUNCTION"
 	// JournalDaysVariable holds the number of days that DynamoDB keeps the events and operations of a finished run. The default is 90, and 0
 	// means forever.
 	JournalDaysVariable = "JOURNAL_DAYS"
@@ -70,6 +72,8 @@ type Environment struct {
 	// RolloutStateMachine is the ARN of the state machine that executes rollouts (staged deploys to several environments). Only the Lambda
 	// function that handles rollouts receives it.
 	RolloutStateMachine string
+	// RolloutFunction is the name of that function. Only the planner receives it.
+	RolloutFunction string
 	// ResponsesRole is the role that presigns the response URLs of custom resources. "" means the function's own role.
 	ResponsesRole string
 	// JournalRetention is how long DynamoDB keeps the events and operations of a finished run, such as a deploy. 0 means forever.
@@ -94,7 +98,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 		VaultKey: get(VaultKeyVariable), UploadsBucket: get(UploadsBucketVariable), ResponsesRole: get(ResponsesRoleVariable),
 		JournalRetention: defaultRunLogDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
 		EventBus: get(EventBusVariable), NotificationTopic: get(NotificationTopicVariable), OwnStorage: get(AssetStorageVariable) == descriptor.OwnStorage,
-		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
+		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"), RolloutFunction: get(RolloutFunctionVariable),
 	}
 	var errs []error
 	for _, v := range []string{StateBucketVariable, TableNameVariable, RunStateMachineVariable} {

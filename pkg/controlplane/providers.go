@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/responsestore"
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
@@ -30,5 +31,8 @@ func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	p.Engine.Providers = accounts.Providers(p.clock, store)
 	p.Engine.CustomCleaner = &custom.Provider{Responses: store}
 	p.Engine.Lookups.Responses = store
+	if env.RolloutFunction != "" {
+		p.Engine.StartRollout = rolloutFunction{client: lambda.NewFromConfig(cfg), name: env.RolloutFunction}.start
+	}
 	return p
 }

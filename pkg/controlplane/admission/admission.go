@@ -112,6 +112,8 @@ type uploadAdmission struct {
 	account string
 	// uploader is the principal who uploaded the cloud assembly's zip file. "" means the same principal who sent this request.
 	uploader string
+	// inboxArchive is set if the cloud assembly of a rollout is from an upload to an inbox.
+	inboxArchive *request.InboxArchive
 	// audit describes the request for the audit trail. It is nil until the uploaded object has been read. Anyone can cite an S3 key with
 	// somebody else's name in it, so the name counts only once an object is found at that key.
 	audit *runlog.Audit
@@ -235,6 +237,9 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 	if err != nil {
 		return req, err
 	}
+	if a.inboxArchive != nil { // Such an archive has all of its assets itself.
+		return req, a.admitter.passIndexOn(ctx, a.runID, arch)
+	}
 	if sub.Command == runlog.CommandDeploy || (s.FindAssets && a.mayFindAssets(req)) {
 		err = a.admitter.locateSources(ctx, arch, &req)
 	}
@@ -246,7 +251,7 @@ func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
 		return nil, nil, rejection("invalid_submission", "the submission has no assembly", "it has no assembly digest", "")
 	}
-	arch, err := a.admitter.open(ctx, upload.Ref{Key: ArchiveKey(cmp.Or(a.uploader, a.uploadKey.who.Principal), digest)})
+	arch, err := a.openAssembly(ctx, digest)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -255,6 +260,13 @@ func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive
 	}
 	asm, err := arch.assembly()
 	return arch, asm, err
+}
+
+func (a *uploadAdmission) openAssembly(ctx context.Context, digest string) (*archive, error) {
+	if a.inboxArchive != nil {
+		return a.admitter.openOfInbox(ctx, *a.inboxArchive)
+	}
+	return a.admitter.open(ctx, upload.Ref{Key: ArchiveKey(cmp.Or(a.uploader, a.uploadKey.who.Principal), digest)})
 }
 
 // describedStacks builds the stacks from the names, accounts and regions that the caller listed in s. It is for commands such as destroy,

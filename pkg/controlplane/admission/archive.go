@@ -140,6 +140,33 @@ func (d *Desk) storeIndex(ctx context.Context, runID string, a *archive) error {
 	return nil
 }
 
+// openOfInbox opens the archive of an inbox's rollout. It takes a computed index from the run of the upload, or computes it again if that
+// run has been deleted.
+func (d *Desk) openOfInbox(ctx context.Context, from request.InboxArchive) (*archive, error) {
+	a, err := d.open(ctx, upload.Ref{Key: from.Key, Version: from.Version})
+	if err != nil || !from.Computed {
+		return a, err
+	}
+
+	a.computed = true
+	index, err := d.Engine.Objects.Get(ctx, indexKey(from.Run))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return a, a.reader.Compute(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the index of the upload of run %s: %w", from.Run, err)
+	}
+	return a, a.reader.Adopt(index.Body)
+}
+
+// passIndexOn stores a computed index with a run of a rollout, where the publisher looks for it.
+func (d *Desk) passIndexOn(ctx context.Context, runID string, a *archive) error {
+	if !a.computed {
+		return nil
+	}
+	return d.storeIndex(ctx, runID, a)
+}
+
 func (d *Desk) source(req request.Request) *source {
 	return &source{admitter: d, runID: cmp.Or(req.Root, req.RunID), from: *req.Upload, images: req.Images}
 }

@@ -45,6 +45,8 @@ type Ask struct {
 	Role string
 	// Own is the ID of the AWS account in which the control plane (the service that runs the deploys) is installed.
 	Own string
+	// Pruned is true if the question is about the destroy of a stack that a deploy prunes.
+	Pruned bool
 }
 
 // migrated returns the name of the CloudFormation stack that the migrate command would take over and then delete. That name can differ from
@@ -64,6 +66,16 @@ func (a Ask) migrated() string {
 func (a Ask) changesControlPlane() bool {
 	return a.Stack.Account == a.Own && descriptor.IsOwnStack(a.Stack.Name) && tasks.Changes(a.Command)
 }
+
+// isDestroyStepOfInbox reports whether an inbox's flow would destroy a stack, or plan that.
+func (a Ask) isDestroyStepOfInbox() bool {
+	destroys := a.Command == runlog.CommandDestroy || (a.Command == runlog.CommandPlan && a.Of == runlog.CommandDestroy)
+	return a.Who.Inbox != "" && destroys && !a.Pruned
+}
+
+// isOnlyForInboxes reports whether a rule was written for inboxes alone. A rule that they share with principals may allow those principals
+// much that a plain upload could never do, so it does not let a flow destroy a stack, send a request or invoke a function.
+func (r Rule) isOnlyForInboxes() bool { return len(r.Principals) == 0 }
 
 // condition is one requirement that a rule of the admission policy must meet to allow a request, such as allowing the stack's region.
 type condition struct {
@@ -90,6 +102,12 @@ func (a Ask) conditions() []condition {
 		allowing(func(r Rule) bool { return r.allowsRegion(a) }, forStack, describeCommand(a)+" in region "+a.Stack.Region),
 		allowing(func(r Rule) bool { return a.Role == "" || r.role(a) != nil }, forIt, "role "+clip(a.Role)),
 		{func(r Rule) bool { return len(r.Roles) == 0 || r.role(a) != nil }, "it has no role of account " + a.Stack.Account, none + forIt + "has a role of account " + a.Stack.Account},
+	}
+	if a.isDestroyStepOfInbox() {
+		list = append(list, condition{
+			Rule.isOnlyForInboxes, "it has principals, so it does not let an inbox's flow destroy a stack",
+			"an inbox's flow may destroy a stack only under a rule without principals, and no such rule allows it",
+		})
 	}
 	list = append(list, a.previewConditions()...)
 	if a.Options.ImportExisting {

@@ -38,7 +38,7 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 var harmlessFields = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region
-		admission.Options: stacks exclusively region role
+		admission.Options: flow environments stacks exclusively region role
 		tasks.HandoverInput: name`,
 	"it must name a stack of the request, and so of a rule": `tasks.MoveInput: stack
 		tasks.PullInput: stack

@@ -42,6 +42,27 @@ func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
 		return nil, rejection("invalid_submission", "the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
 	}
+	return d.grant(ctx, key, p)
+}
+
+// GrantOf returns what the admission policy allows whoever has started a stored rollout: a caller, or an inbox. key is the upload that has
+// started it, and archive is nil unless its assembly is from an inbox. Both must come from the control plane's own records, because anybody
+// can name an inbox's key in the input of an execution.
+func (d *Desk) GrantOf(ctx context.Context, key string, archive *request.InboxArchive) (g *Grant, err error) {
+	if p, ok := parseUploadKey(key); ok && p.who.Inbox != "" && archive != nil && archive.Key == key {
+		g, err = d.grant(ctx, key, p)
+	} else {
+		g, err = d.Grant(ctx, key)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	g.a.inboxArchive = archive
+	return g, nil
+}
+
+func (d *Desk) grant(ctx context.Context, key string, p parsedKey) (*Grant, error) {
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
 		return nil, err
@@ -111,21 +132,50 @@ func (g *Grant) HasApprover(stack addrs.StackRef) bool {
 // Origin checks that the admission policy lets g's caller send HTTP requests to an origin (a scheme and host, such as
 // "https://example.com"). It returns an error if not.
 func (g *Grant) Origin(origin string) error {
-	if !slices.ContainsFunc(g.a.policy.Rules, func(r Rule) bool { return matches(r.Origins, origin) }) {
-		return g.denied("none of your rules has " + clip(origin) + " among its origins")
+	rules, none := g.rulesForCalls()
+	if !slices.ContainsFunc(rules, func(r Rule) bool { return matches(r.Origins, origin) }) {
+		return g.denied(none + " has " + clip(origin) + " among its origins")
 	}
 	return nil
+}
+
+// AnyOrigin checks that g's caller may send HTTP requests to some origin. It is for a probe whose URL is not known yet.
+func (g *Grant) AnyOrigin() error {
+	rules, none := g.rulesForCalls()
+	if !slices.ContainsFunc(rules, func(r Rule) bool { return len(r.Origins) > 0 }) {
+		return g.denied("the flow has a probe, and " + none + " has origins")
+	}
+	return nil
+}
+
+// AnyFunction checks that g's caller may invoke some function. It is for a smoke test whose function is not known yet.
+func (g *Grant) AnyFunction() error {
+	rules, none := g.rulesForCalls()
+	if !slices.ContainsFunc(rules, func(r Rule) bool { return len(r.Functions) > 0 && len(r.Roles) > 0 }) {
+		return g.denied("the flow has a smoke test, and " + none + " has functions and roles")
+	}
+	return nil
+}
+
+// rulesForCalls returns the rules that can allow an HTTP request or the invocation of a function. none is the subject of a denial.
+func (g *Grant) rulesForCalls() (rules []Rule, none string) {
+	if g.a.uploadKey.who.Inbox == "" {
+		return g.a.policy.Rules, "none of your rules"
+	}
+	shared := func(r Rule) bool { return !r.isOnlyForInboxes() }
+	return slices.DeleteFunc(slices.Clone(g.a.policy.Rules), shared), "none of the inbox's rules without principals"
 }
 
 // Function checks that the rollout's sender may invoke a Lambda function in an account, and returns the IAM role to invoke it with.
 // The role parameter requests a specific role. If it is "", the admission policy chooses one.
 func (g *Grant) Function(arn, account, role string) (acting.Role, error) {
-	for _, r := range g.a.policy.Rules {
+	rules, none := g.rulesForCalls()
+	for _, r := range rules {
 		if found := r.role(Ask{Stack: addrs.StackRef{Account: account}, Role: role}); found != nil && matches(r.Functions, arn) {
 			return *found.assumedBy(g.a.uploadKey.who), nil
 		}
 	}
-	return acting.Role{}, g.denied("none of your rules has " + clip(arn) + " among its functions, and a role of its account")
+	return acting.Role{}, g.denied(none + " has " + clip(arn) + " among its functions, and a role of its account")
 }
 
 // Request builds the deploy engine's request for one step of a rollout (a staged deploy to several environments), with the permissions in

@@ -63,14 +63,17 @@ func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 		return request.Request{}, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit",
 			"Use the output of `git rev-parse HEAD`.")
 	}
-	stacks, err := o.selectStacks(asm)
-	if err != nil {
-		return request.Request{}, err
-	}
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: o.Options, Caller: a.caller(""), Parameters: o.Parameters, Commit: o.Commit}
 	sub.SourceURL = settings.SourceURL
 	sub.Subject = settings.SubjectOf(o.Commit)
 	sub.Message = o.Message
+	if o.Flow != "" || o.Environments != "" {
+		return a.flow(arch, o, sub)
+	}
+	stacks, err := o.selectStacks(asm)
+	if err != nil {
+		return request.Request{}, err
+	}
 	a.startAudit("", sub)
 	if err := rejectPlaintextSecrets(stacks, o.Parameters); err != nil {
 		return request.Request{}, err

@@ -157,6 +157,7 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *request.Request) 
 // "destroy".
 func (a Ask) forStack(s request.Stack) Ask {
 	a.Stack = s.StackRef
+	a.Pruned = s.Part.Pruned
 	switch {
 	case !s.Part.Pruned:
 	case a.Command == runlog.CommandPlan:

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
@@ -101,8 +102,12 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref execution.Upl
 	if err != nil {
 		return "", "", err
 	}
-	for _, s := range of.Stacks {
-		ask := Ask{Who: a.uploadKey.who, Command: runlog.CommandCancel, Of: of.Command, Stack: s.StackRef, Own: d.Account}
+	stacks := collections.Map(of.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef })
+	if of.Audit.HasFlow() {
+		stacks = a.stacksOfInbox(of.From)
+	}
+	for _, stack := range stacks {
+		ask := Ask{Who: a.uploadKey.who, Command: runlog.CommandCancel, Of: of.Command, Stack: stack, Own: d.Account}
 		if _, no := a.policy.Decide(ask); no != nil {
 			return "", "", unknown
 		}

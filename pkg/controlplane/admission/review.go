@@ -125,6 +125,7 @@ func (a *uploadAdmission) reviewable(req request.Request, asked approval.Request
 		ask := Ask{Who: from.who, Command: req.Command, Stack: s, Options: req.Options, Role: req.RoleAsked, Own: a.admitter.Account}
 		if slices.ContainsFunc(req.Stacks, func(other request.Stack) bool { return other.StackRef == s && other.Part.Pruned }) {
 			ask.Command = runlog.CommandDestroy
+			ask.Pruned = true
 		}
 		due := a.policy.approvalsWithRevert(req, ask, planrisk.Family(asked.Plans, s))
 		gives := func(who string) func(*Approval) bool {

@@ -69,10 +69,10 @@ func (s *sourceDigests) ofUnlocated(ctx context.Context, a assembly.Asset) (stri
 	if err != nil {
 		return "", s.main.rootCause(err)
 	}
-	if separate[a.Path] == "" {
+	owner, _ := parseUploadKey(s.req.Upload.Key)
+	if separate[a.Path] == "" || owner.who.Inbox != "" {
 		return "", errNoSource
 	}
-	owner, _ := parseUploadKey(s.req.Upload.Key)
 	from, err := s.admitter.currentVersion(ctx, owner.who.Principal, separate[a.Path])
 	if err != nil {
 		return "", err

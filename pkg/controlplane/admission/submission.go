@@ -153,6 +153,10 @@ func (s Submission) Encode() ([]byte, error) {
 // is uploaded to an inbox (an S3 prefix where every upload starts a deploy).
 type Options struct {
 	Version int `json:"version"`
+	// Flow is the path of a flow file in the archive. The upload then starts a rollout, whose steps say what is deployed and how.
+	Flow string `json:"flow,omitempty"`
+	// Environments is the path of that rollout's file of environments in the archive.
+	Environments string `json:"environments,omitempty"`
 	// Stacks selects stacks by name, path or glob, like the arguments of `slipway deploy`. If it is empty, all stacks are deployed,
 	// unless they are in several Stages, or in a Stage and outside it.
 	Stacks []string `json:"stacks,omitempty"`

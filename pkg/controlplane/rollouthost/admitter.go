@@ -1,6 +1,6 @@
 // Package rollouthost runs rollouts in a control plane. admitter.go checks and executes the requests that callers upload. site.go checks
-// everything that a rollout does against the admission policy, which says who may deploy which stacks. function.go connects package durable
-// to AWS.
+// everything that a rollout does against the admission policy, which says who may deploy which stacks. inbox.go starts the rollout of an
+// upload to an inbox. function.go connects package durable to AWS.
 package rollouthost
 
 import (
@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -38,6 +39,9 @@ type Admitter struct {
 // Do performs the action that the payload specifies. It skips an uploaded message that was already handled, which it recognizes by the
 // stored response (the receipt).
 func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
+	if in.Action == controlplane.ActionStartRollout {
+		return d.Start(ctx, in.RunID)
+	}
 	if in.Action != "admit" {
 		return d.Engine.Do(ctx, in)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
@@ -20,8 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Site implements durable.Site for a control plane. It lets a rollout do only what the current admission policy allows the user who started
-// the rollout to do.
+// Site implements durable.Site for a control plane. It lets a rollout do only what the current admission policy allows the caller or the inbox
+// that has started it to do.
 type Site struct {
 	Admission *admission.Desk
 	Accounts  durable.Accounts
@@ -29,20 +28,31 @@ type Site struct {
 
 var _ durable.Site = Site{}
 
+func (s Site) grant(ctx context.Context, o *spec.Order) (*admission.Grant, error) {
+	return s.Admission.GrantOf(ctx, o.Origin.Upload, o.Origin.Inbox)
+}
+
 // MayWork implements durable.Site.
 func (s Site) MayWork(ctx context.Context, o *spec.Order, w durable.Work) error {
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	grant, err := s.grant(ctx, o)
+	if err != nil {
+		return err
+	}
+	return mayWork(grant, w)
+}
+
+func mayWork(grant *admission.Grant, w durable.Work) error {
 	for _, t := range w.Targets {
-		if err == nil {
-			err = grant.Stack(admission.Ask{Command: w.Command, Of: w.Of, Stack: t.Place, Options: w.Options, Role: t.Role})
+		if err := grant.Stack(admission.Ask{Command: w.Command, Of: w.Of, Stack: t.Place, Options: w.Options, Role: t.Role}); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 // LossApprover implements durable.Site.
 func (s Site) LossApprover(ctx context.Context, o *spec.Order, w durable.Work, stacks []addrs.StackRef) (durable.Approver, error) {
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	grant, err := s.grant(ctx, o)
 	if err != nil {
 		return durable.Nobody, err
 	}
@@ -51,6 +61,7 @@ func (s Site) LossApprover(ctx context.Context, o *spec.Order, w durable.Work, s
 		ask := admission.Ask{Command: w.Command, Stack: stack, Options: w.Options, Role: w.Targets[0].Role}
 		if !slices.ContainsFunc(w.Targets, func(t spec.Target) bool { return t.Place == stack }) {
 			ask.Command = runlog.CommandDestroy // The deploy prunes the stack.
+			ask.Pruned = true
 		}
 		return !grant.HasApproval(ask)
 	}
@@ -65,14 +76,23 @@ func (s Site) LossApprover(ctx context.Context, o *spec.Order, w durable.Work, s
 
 // Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.
 func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (request.Request, error) {
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	req, err := s.request(ctx, o, w, runID)
+	if req.Audit != nil {
+		req.Audit.Uploader = o.Origin.Uploader()
+	}
+	return req, err
+}
+
+func (s Site) request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (request.Request, error) {
+	grant, err := s.grant(ctx, o)
 	if err != nil {
 		return request.Request{}, err
 	}
 	account, region := w.Home()
+	name, _ := spec.SplitCaller(o.Caller)
 	sub := admission.Submission{
 		RunID: runID, Assembly: o.Origin.Assembly, Images: o.Origin.Images, Region: region, Role: w.Targets[0].Role,
-		Caller: strings.TrimSuffix(o.Caller, " as "+grant.Principal()), Commit: w.Commit,
+		Caller: name, Commit: w.Commit,
 	}
 	for _, t := range w.Targets {
 		sub.Stacks = append(sub.Stacks, admission.Stack{
@@ -102,7 +122,7 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID 
 // Keep implements durable.Site. It stores a copy of the manifests and templates from the uploaded assembly. Assets are not copied, so
 // retrying the rollout still requires the original upload.
 func (s Site) Keep(ctx context.Context, o *spec.Order) error {
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	grant, err := s.grant(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -128,7 +148,7 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 // Alarms implements durable.Site. Permission to plan a stack includes permission to read the alarms in the stack's account and region. The
 // alarms are read with the role that a plan would use.
 func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error) {
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	grant, err := s.grant(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +161,7 @@ func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.A
 
 // MayReach implements durable.Site.
 func (s Site) MayReach(ctx context.Context, o *spec.Order, origin string) error {
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	grant, err := s.grant(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -160,7 +180,7 @@ func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (dur
 	if err != nil {
 		return nil, err
 	}
-	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	grant, err := s.grant(ctx, o)
 	if err != nil {
 		return nil, err
 	}

@@ -28,6 +28,9 @@ import (
 type deploymentRun struct{ *Engine }
 
 func (e deploymentRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
+	if h.Audit.HasFlow() {
+		return e.openFlow(ctx, h)
+	}
 	return e.openWithPlan(ctx, h, e.makePlan)
 }
 

@@ -51,6 +51,7 @@
 //   - handlers.go has the functions' entry points and error names, and messages.go has their payloads.
 //   - admit.go, open.go, next.go, provision.go, poll.go, unstarted.go, close.go and cancel.go each have one step.
 //   - proceed.go takes consecutive steps in one invocation, and prefetch.go starts their reads early.
+//   - flow.go hands an upload with a flow to the rollout function.
 //   - showplan.go reports plans to the caller.
 //   - decisions.go stores the decisions, and estimates the size of an execution's history.
 //   - header.go moves the header from NEW to CLOSED.

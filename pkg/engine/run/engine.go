@@ -82,6 +82,9 @@ type Engine struct {
 	TaskReports statecmd.Reports
 	// Queries handles the uploads that need no stack run, such as approvals. It may be nil.
 	Queries Queries
+	// StartRollout starts the rollout of an upload with a flow, given the upload's open run. It is idempotent. It is nil where nothing is
+	// uploaded.
+	StartRollout func(ctx context.Context, runID string) (RolloutStart, error)
 	// Limit is how many operations all of the engine's runs together may have at once. 0 is no limit. Plane is the ARN of the run state
 	// machine, which distinguishes the control planes that share a state bucket.
 	Limit int

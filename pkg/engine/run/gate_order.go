@@ -25,6 +25,9 @@ func (e *Engine) admitToLine(ctx context.Context, req request.Request) (successo
 		}
 		return runstore.StackID(s.StackRef)
 	})
+	if req.Audit.HasFlow() { // Its stacks are not known yet, so all flows count as having the same.
+		stacks = []string{"a flow"}
+	}
 	line, err := runstore.UpdateInboxLine(ctx, e.Objects, e.Clock, req.InboxKey, func(line *runstore.InboxLine) error {
 		line.Admit(req.RunID, stacks)
 		return nil

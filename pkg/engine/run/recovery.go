@@ -92,6 +92,9 @@ func (e *Engine) closeInterrupted(ctx context.Context, h runlog.Header) (Settled
 			h.Failure.Code = codes.Cancelled
 			h.Failure.Summary = stop.Summary()
 		}
+		if err := e.noteStoredRollout(ctx, &h); err != nil {
+			return Settled{}, err
+		}
 	}
 	return e.closeRecovered(ctx, h, runlog.ResultFailed)
 }

@@ -26,6 +26,7 @@ func (t *turn) auditOf(stacks []addrs.StackRef) *runlog.Audit {
 	a := &runlog.Audit{Rollout: t.order.ID, Assembly: origin.Assembly, Commit: origin.Commit, SourceURL: origin.SourceURL}
 	a.Subject = audit.Subject(origin.Commit, origin.Subject)
 	a.Message = origin.Message
+	a.Uploader = origin.Uploader()
 	a.Name, a.Principal = t.identify(t.order.Caller)
 	if a.Principal != "" {
 		a.PrincipalARN = origin.CallerARN

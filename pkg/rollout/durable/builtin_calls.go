@@ -177,14 +177,20 @@ func checkCalls(calls []builtinCall, check func(builtinCall) error) (any, error)
 
 // OfflineHost returns a rollout.Host for validating a rollout's steps without running them. It implements only the built-in function
 // builtinCheck, which compares calls with the rollout's definition o. Any other call fails.
-func OfflineHost(o *spec.Order) rollout.Host {
+func OfflineHost(o *spec.Order) rollout.Host { return checkingHost(o, func(callNeed) {}) }
+
+// checkingHost is OfflineHost, but also reports what each valid call needs.
+func checkingHost(o *spec.Order, report func(callNeed)) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
 		var in builtinInputs
 		if c.Input["function"] != builtinCheck || c.Argument("inputs", &in) != nil {
 			return nil, fmt.Errorf("%s: %w", c.At, rollout.ErrCalls)
 		}
 		return checkCalls(in.Calls, func(c builtinCall) error {
-			_, err := c.Need(o)
+			need, err := c.Need(o)
+			if err == nil {
+				report(need)
+			}
 			return err
 		})
 	})

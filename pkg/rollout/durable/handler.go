@@ -19,6 +19,7 @@ type Input struct {
 	//   - "advance": run one rollout until it has to wait
 	//   - "park": store the task token of a rollout's execution that waits for an approval or a stop request
 	//   - "admit": check and execute a message that a caller has uploaded (control plane only)
+	//   - "start": start the rollout of an upload to an inbox (control plane only). Only the planner sends it, and no state machine.
 	//   - "sweep": check the executions of all unfinished rollouts (control plane only)
 	Action  string `json:"action"`
 	Rollout string `json:"rollout,omitempty"`
@@ -30,6 +31,8 @@ type Input struct {
 	Token string `json:"token,omitempty"`
 	// Upload is the S3 key of the message that a caller has uploaded. It is set for the "admit" action.
 	Upload string `json:"upload,omitempty"`
+	// RunID is the run of the upload to an inbox. It is set for the "start" action.
+	RunID string `json:"runId,omitempty"`
 }
 
 // These are the values of step.Kind in the Lambda function's response. Each tells the Step Functions state machine what to do before it

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Order is the spec of a rollout: everything that defines it except its secrets and the files of its assembly. It never changes after the
@@ -196,6 +197,16 @@ type Origin struct {
 	// FirstUpload is set only when this rollout retries a failed one. It is the S3 key of the original rollout's request (its Upload). The
 	// retry needs it because the cloud assembly and the images are stored under the original caller's key prefix.
 	FirstUpload string `json:"firstUpload,omitempty"`
+	// Inbox is set if the cloud assembly is from an upload to an inbox. Upload is then that archive's key, unless a caller retries the rollout.
+	Inbox *request.InboxArchive `json:"inbox,omitempty"`
+}
+
+// Uploader returns what S3 has reported of the upload to an inbox that has started the rollout. It is nil if a caller has started it.
+func (o Origin) Uploader() *runlog.Uploader {
+	if o.Inbox == nil || o.Inbox.Key != o.Upload {
+		return nil
+	}
+	return &o.Inbox.Uploader
 }
 
 // Function is external code that a rollout's step can call: a Lambda function (ARN), or an executable on the machine that runs the rollout

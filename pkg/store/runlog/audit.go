@@ -17,8 +17,12 @@ type Audit struct {
 	Name string `json:"name,omitempty"`
 	// Credentials is the ARN of the IAM user or role session that has run a command with --direct. That command has written it itself.
 	Credentials string `json:"credentials,omitempty"`
-	// Uploader is set if the run was started by an upload to an inbox.
+	// Uploader is set if the run was started by an upload to an inbox, or by the rollout of such an upload.
 	Uploader *Uploader `json:"uploader,omitempty"`
+	// Flow is the flow file that such an upload names. The run then has no stacks, and only starts a rollout.
+	Flow string `json:"flow,omitempty"`
+	// StartedRollout is the ID of that rollout, once it has started.
+	StartedRollout string `json:"startedRollout,omitempty"`
 	// Rollout is the ID of the rollout that started the run.
 	Rollout string `json:"rollout,omitempty"`
 	// Revert is set if that rollout returns the stacks to an earlier version. No submission can set it.
@@ -44,6 +48,9 @@ type Audit struct {
 	// Reviews are the approvals that the run has received, and its rejection if there is one.
 	Reviews []Review `json:"reviews,omitempty"`
 }
+
+// HasFlow reports whether a record, which may be nil, is of an upload that asks for a rollout. Its run deploys nothing.
+func (a *Audit) HasFlow() bool { return a != nil && a.Flow != "" }
 
 // Revert describes a deploy that returns to an earlier version.
 type Revert struct {

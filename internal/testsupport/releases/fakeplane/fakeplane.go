@@ -83,6 +83,7 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 	p.rollouts = rollouthost.New(p.Plane, cfg, env)
 	// Run the rollout's Starlark program in this process, because a child process would stall the test's virtual clock.
 	p.rollouts.Engine.Program = isolated.Here
+	p.Engine.StartRollout = p.rollouts.Start
 	p.executor = &asl.Executor{Machines: machines, Functions: p, Store: asl.NewMemoryStore(), Clock: clock.Real{}, Ended: p.forget}
 	cloud.Handle("states", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fakeaws.ServeJSON(w, r, p.stepFunctions) }))
 	return p, nil
