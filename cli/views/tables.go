@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
@@ -67,6 +68,13 @@ func (s *Streams) StateTable(list []StateEntry) {
 		s.Notice("No stack is deployed here.")
 		return
 	}
+
+	header := []string{"stack", "region", "resources", "last modified", "status", "locked by"}
+	showsCommits := slices.ContainsFunc(list, func(e StateEntry) bool { return e.Commit != "" || e.Version != "" })
+	if showsCommits {
+		header = append(header, "commit")
+	}
+
 	var rows [][]string
 	for _, e := range list {
 		n := fmt.Sprint(e.Resources)
@@ -77,9 +85,25 @@ func (s *Streams) StateTable(list []StateEntry) {
 			n = "newer format"
 		}
 		lock := cmp.Or(e.LockedBy, "-")
-		rows = append(rows, []string{e.Stack, e.Region, n, formatTime(e.LastModified), cmp.Or(e.Status, "-"), lock})
+		row := []string{e.Stack, e.Region, n, formatTime(e.LastModified), cmp.Or(e.Status, "-"), lock}
+		if showsCommits {
+			row = append(row, e.runs())
+		}
+		rows = append(rows, row)
 	}
-	s.tableWithAccounts([]string{"stack", "region", "resources", "last modified", "status", "locked by"}, rows, func(i int) string { return list[i].Account })
+	s.tableWithAccounts(header, rows, func(i int) string { return list[i].Account })
+}
+
+// runs names the commit that a stack runs, or else its version, with its mark.
+func (e StateEntry) runs() string {
+	name := cmp.Or(audit.ShortCommit(e.Commit), e.Version)
+	switch {
+	case name == "":
+		return "-"
+	case e.Mark != "":
+		return name + " (" + string(e.Mark) + ")"
+	}
+	return name
 }
 
 // Limited says that a control plane's admission policy may have hidden some items of a list. The argument is their plural noun.

@@ -15,8 +15,11 @@ func (r Request) ForStack(runID, root string, s Stack) Request {
 	if s.Part.Pruned {
 		r.Command = runlog.CommandDestroy
 	}
+	r.Provenance = r.provenanceOf(s)
 
 	r.App = nil
+	r.FirstStack = addrs.StackRef{}
+	r.OfRollout = OfRollout{}
 	r.Assets = nil
 	r.Links = nil
 	r.Moves = Moves{}
@@ -24,6 +27,20 @@ func (r Request) ForStack(runID, root string, s Stack) Request {
 	r.After = ""
 	r.Audit = nil
 	return r
+}
+
+// provenanceOf returns where a stack of a deployment comes from.
+func (r Request) provenanceOf(s Stack) *runlog.Provenance {
+	audit := cmp.Or(r.Audit, &runlog.Audit{})
+	p := &runlog.Provenance{
+		Commit: audit.Commit, Subject: audit.Subject, SourceURL: audit.SourceURL,
+		Rollout: audit.Rollout, Version: r.OfRollout.Version, Environment: r.OfRollout.Environment, Revert: audit.Revert != nil,
+		Stage: s.Stage, App: r.FirstStack, Preview: r.Options.Group.Preview,
+	}
+	if p.Revert {
+		p.SourceURL = r.OfRollout.SourceURL
+	}
+	return p
 }
 
 // ForCleanup returns the request for the cleanup that a stack's run defers. again lists the nested stacks that have a cleanup too. moved is
@@ -37,6 +54,7 @@ func (r Request) ForCleanup(runID string, again []string, moved bool) Request {
 	r = r.continuedAs(runID)
 	r.Stacks = []Stack{s}
 	r.Cleanup = true
+	r.Provenance = &runlog.Provenance{Cleanup: true}
 	r.DeferCleanup = false
 	r.Again = again
 	r.Forecast = r.Forecast.ForCleanup()
@@ -50,6 +68,7 @@ func (r Request) ForNested(runID string) Request {
 	child.Root = r.VaultRun()
 	child.Assets = nil
 	child.After = ""
+	child.Provenance = nil
 	child.Options.Orphans = nil // They name resources of the outermost stack.
 
 	if r.Width > 0 { // The nested stacks may all run at once.

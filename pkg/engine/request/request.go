@@ -91,6 +91,10 @@ type Submitted struct {
 	Skipped []addrs.StackRef `json:"skipped,omitempty"`
 	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
 	App []addrs.StackRef `json:"app,omitempty"`
+	// FirstStack is the first stack of a deploy's cloud assembly, whether or not it is selected. It stands for the app.
+	FirstStack addrs.StackRef `json:"firstStack,omitzero"`
+	// OfRollout is set if a rollout is the caller.
+	OfRollout OfRollout `json:"ofRollout,omitzero"`
 	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.
 	Links []assembly.Link `json:"links,omitempty"`
 	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
@@ -102,6 +106,15 @@ type Submitted struct {
 	Reverts  []string `json:"reverts,omitempty"`
 	// Consented is that of run.Submission.
 	Consented []plan.Consent `json:"consented,omitempty"`
+}
+
+// OfRollout is what a rollout says about its deployment, besides the audit record.
+type OfRollout struct {
+	// Version is the ID of the rollout that has supplied the assembly, and SourceURL is the one that was reported for that rollout.
+	Version   string `json:"version,omitempty"`
+	SourceURL string `json:"sourceUrl,omitempty"`
+	// Environment is that of all stacks of the deployment.
+	Environment string `json:"environment,omitempty"`
 }
 
 // Admitted has the fields of a request that a control plane decides when it admits an upload.
@@ -128,6 +141,8 @@ type Assigned struct {
 	Salt string `json:"salt,omitempty"`
 	// Cleanup marks the second run of a stack with Planned.DeferCleanup. It starts after the stack's consumers have been deployed.
 	Cleanup bool `json:"cleanup,omitempty"`
+	// Provenance is that of the header of a stack's run. The runs of nested stacks have none.
+	Provenance *runlog.Provenance `json:"provenance,omitempty"`
 	// Width is how many provisioners a wave of a stack's run may have. 0 is no limit.
 	Width int `json:"width,omitempty"`
 }
@@ -248,6 +263,8 @@ type StackSubmitted struct {
 	Nested map[string]Nested `json:"nested,omitempty"`
 	// Constructs maps the stack's resources to their constructs in the app.
 	Constructs *construct.Tree `json:"constructs,omitempty"`
+	// Stage is the path of the innermost Stage that contains the stack, or "".
+	Stage string `json:"stage,omitempty"`
 	// Passed is set only for a nested stack.
 	Passed *Passed `json:"passed,omitempty"`
 	// ExpectedState is the ETag that the stack's state must have, or "" if the stack must not exist. The deployment checks it before it

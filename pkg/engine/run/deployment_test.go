@@ -26,6 +26,8 @@ type app struct {
 	planRun string
 	// consented is that of the request.
 	consented []plan.Consent
+	// change, if set, edits the request.
+	change func(*request.Request)
 }
 
 type appStack struct {
@@ -71,6 +73,9 @@ func (w *world) submitApp(a app) *machine {
 				req.Assets = append(req.Assets, request.Asset{ID: id, Asset: assembly.Asset{ID: id, DisplayName: id}})
 			}
 		}
+	}
+	if a.change != nil {
+		a.change(&req)
 	}
 	h := must(w.engine.Submit(context.Background(), req))(w)
 	if again, err := w.engine.Submit(context.Background(), req); err != nil || again.RunID != h.RunID {

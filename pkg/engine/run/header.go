@@ -150,7 +150,7 @@ func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.R
 
 // closeHeader closes a run with the given result, unless the run already has one. It stores the result, writes the terminal event from the
 // header, and only then sets the status to CLOSED. So the event and the header never contradict each other. Any process that finds a run
-// with a result that is not CLOSED completes these steps.
+// with a result that is not CLOSED completes these steps. Meanwhile it writes a stack's history, and the record of what the stack runs.
 func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog.Result) (runlog.Header, error) {
 	var err error
 	if h.Result == "" {
@@ -161,6 +161,8 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 	if h.Status == runlog.StatusClosed {
 		return h, nil // an earlier call has done everything else
 	}
+	recorded := e.startRecording(ctx, h)
+	defer recorded()
 	var cleaning errgroup.Group
 	var warnings diag.Diagnostics
 	defer cleaning.Wait() //nolint:errcheck // its error is looked at before the run is closed
@@ -186,7 +188,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		if err := cleaning.Wait(); err != nil {
 			return h, err
 		}
-		h.Diagnostics = append(h.Diagnostics, warnings...)
+		h.Diagnostics = slices.Concat(h.Diagnostics, warnings, recorded())
 		h.Status = runlog.StatusClosed
 		stored, err := e.runs().UpdateHeader(ctx, h)
 		if err == nil {

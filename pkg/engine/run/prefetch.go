@@ -63,9 +63,14 @@ func (e *Engine) readsOfNext(h runlog.Header, decision int) stepReads {
 	}}
 }
 
-// readsOfClose reads a stack's rollback journal, and the indexes of the exports and of its history.
+// readsOfClose reads a stack's rollback journal, the indexes of the exports and of its history, and the record of what it runs.
 func (e *Engine) readsOfClose(h runlog.Header) stepReads {
-	return stepReads{stepID{h.RunID, ActionClose, 0}, e.states().Of(h.State()).AheadOfEnd}
+	return stepReads{stepID{h.RunID, ActionClose, 0}, func(ctx context.Context) context.Context {
+		if h.Provenance != nil {
+			ctx = e.records().Ahead(ctx, h.Stack)
+		}
+		return e.states().Of(h.State()).AheadOfEnd(ctx)
+	}}
 }
 
 // prefetchInline starts the reads of an inline run that a deployment's decision is about to start. A stack without changes ends in the same

@@ -23,6 +23,7 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	ended.StartedAt = e.Clock.Now().UTC()
 	files := e.states().Of(h.State())
 	checking := files.AheadOfUpdate(files.AheadOfIdle(reads.In(ctx)))
+	checking = e.records().Ahead(checking, h.Stack)
 	waitForRole := e.prefetchRole(ctx, h.RunID, req.Stacks[0])
 	free := e.locker().Free(ctx, lock.RunOf(h))
 	waitForRole()
@@ -40,6 +41,9 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 	if !ok {
 		return h, nil
 	}
+	// If the record can't be read now, its write finds out why.
+	ended.Footprint.RecordETag, _ = e.records().ETag(checking, h.Stack)
+	ended.Footprint.Unlocked = true
 	e.reportPlan(ctx, ended, file)
 	return e.closeHeader(checking, ended, runlog.ResultSucceeded)
 }

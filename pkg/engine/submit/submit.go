@@ -147,6 +147,9 @@ func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if asm != nil {
 		req.Links = assembly.Links(asm.Stacks, d.Place)
 	}
+	if asm != nil && len(asm.Stacks) > 0 {
+		req.FirstStack = d.Place(asm.Stacks[0])
+	}
 	if asm != nil && d.Engine.Lookups.Simulated {
 		req.NewerCDK = newerCDK(asm)
 	}
@@ -196,6 +199,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 			StackRef: d.Place(s), DisplayName: s.DisplayName, DependsOn: d.dependencies(s, stacks), Role: d.role(s),
 			StackSubmitted: request.StackSubmitted{
 				Tags: s.Tags, Constructs: s.Constructs, TerminationProtection: s.TerminationProtection, NotificationARNs: s.NotificationARNs,
+				Stage: s.Stage(),
 			},
 		}
 		if len(sub.Options.Tags) > 0 {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -28,6 +29,13 @@ type Entry struct {
 	Status string `json:"status,omitempty"`
 	// LockedBy is the owner of the stack's lock, or "" if it is not locked.
 	LockedBy string `json:"lockedBy,omitempty"`
+	// Commit and Subject are those of the last successful deploy, as its requester has reported them. Version is the ID of the rollout that
+	// has supplied its assembly. Each is omitted if it is not known, and for a nested stack.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	Version string `json:"version,omitempty"`
+	// Mark says why the stack may run something else than that deploy: "locked", "incomplete" or "changed since".
+	Mark deployed.Mark `json:"mark,omitempty"`
 	// Damaged is true if the state file is not valid.
 	Damaged bool `json:"damaged,omitempty"`
 	// Newer is true if a newer release of Slipway wrote the state, and this release can't read it.
@@ -44,14 +52,15 @@ type List struct {
 // concurrentReads is how many stacks are read at once.
 const concurrentReads = 16
 
-// Describe reads the state, the lock and the history of each stack. It leaves out a stack that has been destroyed since it was listed.
+// Describe reads the state, the lock, the history and the record of each stack. It leaves out a stack that has been destroyed since it
+// was listed.
 func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs, stacks []addrs.StateAddress) ([]Entry, error) {
 	entries := make([]Entry, len(stacks))
 	var group errgroup.Group
 	group.SetLimit(concurrentReads)
 	for i, at := range stacks {
 		group.Go(func() (err error) {
-			entries[i], err = describe(ctx, states.Of(at), at.StackRef)
+			entries[i], err = describe(ctx, states, at)
 			if e := &entries[i]; err == nil && e.Stack != "" && !e.Damaged && !e.Newer {
 				e.Status = statusOf(ctx, states.Of(at), log, *e)
 			}
@@ -62,9 +71,10 @@ func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs
 	return slices.DeleteFunc(entries, func(e Entry) bool { return e.Stack == "" }), err
 }
 
-func describe(ctx context.Context, files stackstate.Files, ref addrs.StackRef) (Entry, error) {
-	e := Entry{Stack: ref.Name, Account: ref.Account, Region: ref.Region, StatePrefix: files.Prefix()}
-	rec, _, err := files.Load(ctx)
+func describe(ctx context.Context, states stackstate.Bucket, at addrs.StateAddress) (Entry, error) {
+	files := states.Of(at)
+	e := Entry{Stack: at.Name, Account: at.Account, Region: at.Region, StatePrefix: files.Prefix()}
+	rec, etag, err := files.Load(ctx)
 	var newer *state.VersionError
 	switch {
 	case err == nil:
@@ -87,5 +97,20 @@ func describe(ctx context.Context, files stackstate.Files, ref addrs.StackRef) (
 	case !state.IsNotFound(err):
 		return e, err
 	}
+
+	if at.Name == state.OutermostStack(at.Name) {
+		// A caller who may read only the state still gets the list, without commits.
+		record, _ := deployed.Store{States: states}.Record(ctx, at.StackRef)
+		e.noteDeployed(deployed.Describe(record, deployed.Observed{StateAddress: at, StateETag: etag, Locked: e.LockedBy != ""}))
+	}
 	return e, nil
+}
+
+func (e *Entry) noteDeployed(runs deployed.Stack) {
+	e.Mark = runs.Mark
+	if has := runs.Has(); has != nil {
+		e.Commit = has.Commit
+		e.Subject = has.Subject
+		e.Version = has.Version
+	}
 }

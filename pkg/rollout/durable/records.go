@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -91,6 +92,9 @@ func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Obse
 	if err != nil {
 		return versions.Observed{Record: *r, Changed: true}, unlessFailure(err)
 	}
+	if err := e.confirmReverting(ctx, r); err != nil {
+		return versions.Observed{}, err
+	}
 	changed, err := e.changed(ctx, r, now)
 	o := versions.Observed{Record: *r, Changed: changed, Content: now.Content}
 	if len(r.Versions) > 0 && r.Versions[0].Complete() && now.record != nil {
@@ -98,6 +102,19 @@ func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Obse
 		o.Edited = recorded && !maps.Equal(was.IDs, restore.Take(now.record, nil).IDs)
 	}
 	return o, err
+}
+
+// confirmReverting applies versions.Record.ConfirmReverting. It reads nothing unless a revert was submitted and has not succeeded.
+func (e *Engine) confirmReverting(ctx context.Context, r *versions.Record) error {
+	if !r.Reverting {
+		return nil
+	}
+
+	runs, err := deployed.Store{States: e.states()}.Find(ctx, r.Stack)
+	if err == nil {
+		r.ConfirmReverting(runs)
+	}
+	return err
 }
 
 // Versions returns the deployed versions of the stacks for which the callback returns true.

@@ -234,7 +234,19 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (request.Reque
 		req.Audit.Rollout = t.order.ID
 		req.Audit.Revert = t.auditOfRevert(w)
 	}
-	return req, nil
+	req.OfRollout, err = t.describeVersion(ctx, w)
+	return req, err
+}
+
+// describeVersion returns what the stacks' records are to say about the version that w deploys.
+func (t *turn) describeVersion(ctx context.Context, w Work) (_ request.OfRollout, err error) {
+	source := t.order
+	if w.Returning {
+		if source, err = t.Order(ctx, w.Version); err != nil {
+			return request.OfRollout{}, asFailure("version_unavailable", err)
+		}
+	}
+	return request.OfRollout{Version: w.Version, SourceURL: audit.SourceURL(source.Origin.SourceURL), Environment: w.Environment()}, nil
 }
 
 // stacksByRef indexes the stacks of a request by StackRef. The values point into req.Stacks.
@@ -399,6 +411,8 @@ func (t *turn) recordStack(ctx context.Context, w Work, stack addrs.StackRef, o 
 			r.Discarding = nil
 		case !w.Returning:
 			r.Failed(w.Version, left)
+		default:
+			return t.confirmReverting(ctx, r)
 		}
 		return nil
 	})

@@ -400,6 +400,9 @@ func (t *turn) claim(ctx context.Context, stack addrs.StackRef, runID string, co
 		if err := t.freshness().superseded(ctx, r); err != nil {
 			return err
 		}
+		if err := t.confirmReverting(ctx, r); err != nil {
+			return err
+		}
 		if t.freshness().supersedes() { // An older rollout may have claimed the stack since supersedeOlder.
 			if _, err := t.checkOlder(ctx, r, nil); err != nil {
 				return err

@@ -110,6 +110,30 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []addrs.S
 	return withBaselineOfLeft(returns, stacks), left
 }
 
+// undoPlainDeploys returns the deployments that bring back the versions which plain deploys have overwritten. Each covers all stacks that
+// are at its version, because an export can change only together with its importers. There are none if the deploy of a stack's current
+// version has failed, because the environment has then never run that version.
+func undoPlainDeploys(stacks []Observed) (returns []spec.Return) {
+	var overwritten []string
+	for _, s := range stacks {
+		v := s.Versions[0]
+		if !v.Complete() {
+			return nil
+		}
+
+		// A version that the other stacks were reverted from is not one to return to.
+		if s.Changed && s.Content != "" && !v.Left {
+			overwritten = append(overwritten, v.ID)
+		}
+	}
+
+	for _, id := range collections.SortUnique(overwritten) {
+		at := slices.DeleteFunc(slices.Clone(stacks), func(s Observed) bool { return s.Index(id) != 0 || s.Content == "" })
+		returns = append(returns, returnsTo(at, id, nil)...)
+	}
+	return returns
+}
+
 // Restore returns the deployments that revert stacks to the given version. The deployments cover every stack whose record lists that
 // version.
 func Restore(stacks []Observed, to string) []spec.Return {

@@ -34,9 +34,15 @@ func SkipUntouched(stacks []Observed) (rest []Observed, skipped []string) {
 	return rest, skipped
 }
 
-// UndoSkipping returns the deployments that revert stacks from their latest version. Its arguments are the results of SkipUntouched. A user
-// who has just seen a skipped version fail may expect the latest one to stay, so each deployment gets a caution that names the versions.
+// UndoSkipping returns the deployments that undo the latest change of stacks. Its arguments are the results of SkipUntouched.
+//
+// If a plain deploy has overwritten a version, they return to that version. Otherwise they revert the latest version. A user who has just
+// seen a skipped version fail may expect the latest one to stay, so each deployment then gets a caution that names the versions.
 func UndoSkipping(stacks []Observed, skipped []string) []spec.Return {
+	if returns := undoPlainDeploys(stacks); len(returns) > 0 {
+		return returns
+	}
+
 	from := Latest(stacks)
 	returns, _ := Undo(stacks, from)
 	for i := range returns {

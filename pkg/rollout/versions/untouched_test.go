@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 )
 
 // then adds versions that leave a stack as it is. For a version named c, the events are:
@@ -104,5 +105,63 @@ func TestAStackIsStillAtAVersionUntilALaterOneTouchesIt(t *testing.T) {
 		if _, got := StillAt(c.stack, "b"); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestARevertReturnsToTheVersionThatAPlainDeployHasOverwritten(t *testing.T) {
+	destroyed := history("web", "a", "b", "hotfix")
+	destroyed.Content = ""
+
+	for name, c := range map[string]struct {
+		web, data Observed
+		want      string
+	}{
+		"one stack has a hotfix":         {history("web", "a", "b", "hotfix"), history("data", "a", "b"), "web>b data>b approval"},
+		"it is the only version":         {history("web", "a", "hotfix"), history("data", "a"), "web>a data>a approval"},
+		"the stack has an older version": {history("web", "a", "hotfix"), history("data", "a", "b"), "web>a approval"},
+		"the next version was rejected": {
+			then(history("web", "a", "b", "hotfix"), "c!"), then(history("data", "a", "b"), "c!"), "web>b data>b approval",
+		},
+		"a version has followed the hotfix": {history("web", "a", "hotfix", "b"), history("data", "a", "b"), "web>a data>a approval"},
+		"the hotfix was reverted":           {history("web", "a", "b", "hotfix", "<b"), history("data", "a", "b"), "web>a data>a"},
+		"the version has failed":            {history("web", "a", "b", "hotfix"), history("data", "a", "b!"), "web>a data>a approval"},
+		"the stack was destroyed":           {destroyed, history("data", "a", "b"), "web>a data>a approval"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := describe(UndoSkipping(SkipUntouched([]Observed{c.web, c.data}))); got != c.want {
+				t.Errorf("the revert is %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+func TestARevertCountsAsBegunOnlyWhileTheStackIsMarked(t *testing.T) {
+	running := func(rollout, version string, mark deployed.Mark) deployed.Stack {
+		return deployed.Stack{Record: &deployed.Record{Has: &deployed.Source{Rollout: rollout, Version: version}}, Mark: mark}
+	}
+
+	for name, c := range map[string]struct {
+		claimedBy string
+		runs      deployed.Stack
+		want      bool
+	}{
+		"the revert was rejected":                  {"revert", running("b", "b", ""), false},
+		"the revert of a failed stage was refused": {"b", running("b", "b", ""), false},
+		"the revert is running":                    {"revert", running("b", "b", deployed.Locked), true},
+		"the revert has failed halfway":            {"revert", running("b", "b", deployed.Incomplete), true},
+		"the rollout has not seen it succeed":      {"revert", running("revert", "a", ""), true},
+		"the stack has no record":                  {"revert", deployed.Stack{}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			web := history("web", "a", "b")
+			web.Rollout = c.claimedBy
+			web.Reverting = true
+
+			web.ConfirmReverting(c.runs)
+
+			if web.Reverting != c.want {
+				t.Errorf("Reverting is %t, want %t", web.Reverting, c.want)
+			}
+		})
 	}
 }

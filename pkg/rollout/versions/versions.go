@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 )
 
@@ -46,7 +47,8 @@ type Record struct {
 	Reverted []Version `json:"reverted,omitempty"`
 	// Entries lists the resources that a later deploy can reuse, even after they have been removed from the state.
 	Entries []Entry `json:"entries,omitempty"`
-	// Reverting is true if a revert to an earlier version has begun to change the stack, and is still running or has failed.
+	// Reverting is true if a revert to an earlier version was submitted, and has not succeeded. It may have changed nothing: see
+	// ConfirmReverting.
 	Reverting bool `json:"reverting,omitempty"`
 	// Discarding is set while a revert is discarding a change that was made outside a rollout.
 	Discarding *Discarding `json:"discarding,omitempty"`
@@ -135,6 +137,19 @@ func (r *Record) HasLeft(id string) bool {
 // Index returns the position of a version in Versions, or -1.
 func (r *Record) Index(id string) int {
 	return slices.IndexFunc(r.Versions, func(v Version) bool { return v.ID == id })
+}
+
+// ConfirmReverting clears Reverting if the record of what the stack runs shows that the revert has left the stack as it was, as after a
+// rejection or a complete rollback. Without such a record, the revert counts as begun.
+func (r *Record) ConfirmReverting(runs deployed.Stack) {
+	has := runs.Has()
+	if has == nil || runs.Mark != "" {
+		return
+	}
+
+	// The revert may have succeeded, and its rollout has yet to record that.
+	unrecorded := has.Rollout == r.Rollout && r.Index(has.Version) != 0
+	r.Reverting = r.Reverting && unrecorded
 }
 
 // Push makes v the current version. It is called before v is deployed. If the previous version is incomplete, Push drops it, because

@@ -64,7 +64,7 @@ func (s Store) List(ctx context.Context) ([]Stack, error) {
 
 // records returns the readable records by their keys.
 func (s Store) records(ctx context.Context) (map[string]*Record, error) {
-	infos, err := s.States.Objects().List(ctx, s.folder(), objectstore.Bounds{})
+	infos, err := s.States.Objects().List(ctx, s.States.DeployedFolder(), objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing what the stacks run: %w", err)
 	}

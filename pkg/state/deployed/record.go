@@ -22,7 +22,9 @@ type Record struct {
 	Has *Source `json:"has,omitempty"`
 	// Partly is the source of a later run that has not succeeded, and that may have changed the stack.
 	Partly *Source `json:"partly,omitempty"`
-	// Reverted is what the stack had before Has, if a revert has deployed Has.
+	// Irreversible is the latest such run that no rollback reverts, such as a destroy. It is Partly again after a rollback.
+	Irreversible *Source `json:"irreversible,omitempty"`
+	// Reverted is what the stack had before Has, wholly or else partly, if a revert has deployed Has.
 	Reverted *Source `json:"reverted,omitempty"`
 
 	// Stage is the path of the stack's Stage in its app, or "" for a top-level stack.

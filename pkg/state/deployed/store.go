@@ -9,14 +9,12 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
-var document = format.Document{Member: "format", Newest: 1}
+var document = format.Document{Member: "version", Newest: 1}
 
 // Store reads and writes the records of the stacks in a state bucket. It is safe for concurrent use.
 type Store struct {
@@ -25,21 +23,8 @@ type Store struct {
 	Cache *Cache
 }
 
-// Key returns the object key of a stack's record. Two state prefixes can each have a stack of the same name, and so each has its own records.
-func (s Store) Key(stack addrs.StackRef) string {
-	region := partition.Region(stack.Region)
-	if prefix := s.States.Prefix(); prefix != layout.DefaultPrefix {
-		return layout.PrefixedDeployed.Key(prefix, stack.Account, region, stack.Name)
-	}
-	return layout.Deployed.Key(stack.Account, region, stack.Name)
-}
-
-func (s Store) folder() string {
-	if prefix := s.States.Prefix(); prefix != layout.DefaultPrefix {
-		return layout.PrefixedDeployed.Prefix(prefix)
-	}
-	return layout.Deployed.Prefix()
-}
+// Key returns the object key of a stack's record.
+func (s Store) Key(stack addrs.StackRef) string { return s.States.DeployedKey(stack) }
 
 // stored is one read of a record.
 type stored struct {
@@ -67,6 +52,12 @@ func (s Store) get(ctx context.Context, key string) (stored, error) {
 		read.newer = err
 	}
 	return read, nil
+}
+
+// Record returns a stack's record, or nil if it has none that this release can read. Pass it to Describe.
+func (s Store) Record(ctx context.Context, stack addrs.StackRef) (*Record, error) {
+	read, err := s.get(ctx, s.Key(stack))
+	return read.record, err
 }
 
 // Read describes the outermost stack whose state is at an address. It makes three requests at once, and reads no state.

@@ -178,6 +178,10 @@ type Header struct {
 	// Audit records who requested a deployment and what they requested. It is nil for the run of a stack, and in headers written by release
 	// 0.2.0 or earlier.
 	Audit *Audit `json:"audit,omitempty"`
+	// Provenance is set for a deploy, destroy or rollback of an outermost stack, unless release 0.11.0 or an earlier one has prepared it.
+	// Footprint is then set together with the result.
+	Provenance *Provenance `json:"provenance,omitempty"`
+	Footprint  Footprint   `json:"footprint,omitzero"`
 	// Cause is the error that ended the run's execution early, if that is known.
 	Cause string `json:"cause,omitempty"`
 	// LockLost is true if the run's lock was removed by force. Its recovery then sends no update and no delete.

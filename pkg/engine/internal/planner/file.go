@@ -51,6 +51,8 @@ type File struct {
 	CDKStorage bool `json:"cdkStorage,omitempty"`
 	// NoRollback is true if the deploy runs as with --no-rollback, because it changes an unfinished resource.
 	NoRollback bool `json:"noRollback,omitempty"`
+	// FoundETag is the ETag of the state that the run of an outermost stack has planned from.
+	FoundETag string `json:"foundEtag,omitempty"`
 	// Initial is true if the stack had no state before this run.
 	Initial bool `json:"initial,omitempty"`
 	// Identity identifies this instance of the stack. It is empty in plans from releases that had no instance IDs.

@@ -70,6 +70,12 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 			return File{}, nil, err
 		}
 	}
+	if h.Provenance != nil {
+		p.file.FoundETag = p.Binding.StateETag
+		if s.Moved != nil && p.Binding.StateETag == s.Moved.Before { // The binding disregards the deployment's moves.
+			p.file.FoundETag = s.Moved.After
+		}
+	}
 	return p.file, diags, nil
 }
 

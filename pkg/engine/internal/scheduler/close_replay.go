@@ -96,6 +96,7 @@ func (c Closer) popReverted(ctx context.Context, h *runlog.Header, file planner.
 
 	left, err := c.Journal.Pop(ctx, c.Files, ws, file.Replay, ops)
 	h.SidecarETag = ws.SidecarETag
+	h.Footprint.LeavesJournal = h.Provenance != nil && left > 0
 	return left, err
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Verdict sets the counts and the first failure in h, and returns the run's result. A failure in the forward phase makes the result FAILED.
-// A failure in another phase, such as a delete during cleanup, leaves a resource behind and makes it PARTIAL.
+// Verdict sets the counts, the footprint and the first failure in h, and returns the run's result. A failure in the forward phase makes the
+// result FAILED. A failure in another phase, such as a delete during cleanup, leaves a resource behind and makes it PARTIAL.
 func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runlog.Op) runlog.Result {
 	result := runlog.ResultSucceeded
 	var first runlog.Op
@@ -79,6 +79,10 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		}
 	}
 	h.Counts = counts
+	if h.Provenance != nil {
+		h.Footprint.FoundETag = file.FoundETag
+		h.Footprint.Operated = len(ops) > 0
+	}
 
 	interrupted := runstore.Stopped(first) && h.Status == runlog.StatusSettling && plan.Phase(h.Phase) != plan.PhaseRollback
 	if h.Failure == nil && first.Error != nil && !interrupted {

@@ -242,6 +242,7 @@ func CreateRun(ctx context.Context, log runstore.Runs, req request.Request, inli
 	h := runlog.Header{
 		RunID: req.RunID, Kind: runlog.KindStack, Command: req.Command, Stack: s.StackRef, AccountPrefix: s.AccountPrefix,
 		Root: req.Root, Parent: req.Root, Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: now.UTC(),
+		Provenance: req.Provenance,
 	}
 	h = log.WithExecutionName(h)
 	if inline != "" {

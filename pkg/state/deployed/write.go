@@ -1,0 +1,94 @@
+package deployed
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// writeAttempts limits the attempts of Write. The holder of a lock conflicts only with the unchanged deploys that began before it.
+const writeAttempts = 5
+
+// Ahead prefetches a stack's record.
+func (s Store) Ahead(ctx context.Context, stack addrs.StackRef) context.Context {
+	return ahead.Read(ctx, s.States.Objects(), s.Key(stack))
+}
+
+// ETag returns the ETag of a stack's record, or "" if there is none.
+func (s Store) ETag(ctx context.Context, stack addrs.StackRef) (string, error) {
+	read, err := s.get(ctx, s.Key(stack))
+	return read.etag, err
+}
+
+// Write brings a stack's record up to date with a run that has its result. It is idempotent, and may be called after the run has released
+// its lock: it leaves the record alone once a later run has changed the state. A run without the lock replaces only the record that it
+// has read, and so yields to every other writer.
+func (s Store) Write(ctx context.Context, h runlog.Header) (err error) {
+	if !Concerns(h) {
+		return nil
+	}
+
+	for range writeAttempts {
+		if err = s.tryWrite(ctx, h); err == nil {
+			return nil
+		}
+		ctx = objectstore.Fresh(ctx)
+	}
+	return fmt.Errorf("recording what stack %s runs: %w", h.Stack.Name, err)
+}
+
+func (s Store) tryWrite(ctx context.Context, h runlog.Header) error {
+	key := s.Key(h.Stack)
+	read, err := s.get(ctx, key)
+	switch {
+	case err != nil:
+		return err
+	case read.newer != nil:
+		return read.newer
+	case h.Footprint.Unlocked && read.etag != h.Footprint.RecordETag:
+		return nil
+	}
+
+	next := after(read.record, h)
+	if reflect.DeepEqual(next, read.record) {
+		return nil
+	}
+	if late, err := s.isLate(ctx, read.record, h); late || err != nil {
+		return err
+	}
+
+	if next == nil {
+		err := s.States.Objects().Delete(ctx, key, objectstore.Condition{IfMatch: read.etag})
+		if errors.Is(err, objectstore.ErrNotFound) {
+			return nil
+		}
+		return err
+	}
+
+	body, err := document.Encode(next)
+	if err != nil {
+		return err
+	}
+	_, err = s.States.Objects().Put(ctx, key, body, objectstore.Condition{IfMatch: read.etag, IfNoneMatch: read.etag == ""})
+	return err
+}
+
+// isLate reports whether a record may be newer than a run. That needs a request only if the record describes neither the state that the run
+// has found nor the one that it has left.
+func (s Store) isLate(ctx context.Context, record *Record, h runlog.Header) (bool, error) {
+	switch {
+	case record == nil, record.StateETag == h.Footprint.FoundETag:
+		return false, nil
+	case record.StateETag == h.StateETag: // The run itself has written it, or an unchanged deploy after it.
+		return true, nil
+	}
+
+	now, err := s.States.Of(h.State()).ETag(objectstore.Fresh(ctx))
+	return now != h.StateETag, err
+}

@@ -1,0 +1,40 @@
+package runlog
+
+import "github.com/slipway-cdk/slipway/pkg/resource/addrs"
+
+// Provenance says where the run of an outermost stack comes from. Package deployed copies it into the record of what the stack runs.
+type Provenance struct {
+	// Commit, Subject and Rollout are those of the deployment's Audit. So is SourceURL, except in a revert, where it is the version's.
+	Commit    string `json:"commit,omitempty"`
+	Subject   string `json:"subject,omitempty"`
+	SourceURL string `json:"sourceUrl,omitempty"`
+	Rollout   string `json:"rollout,omitempty"`
+	// Version is the ID of the rollout that has supplied the assembly, and Environment is the stack's environment in Rollout.
+	Version     string `json:"version,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	// Revert is true if Rollout returns the stack to an earlier version.
+	Revert bool `json:"revert,omitempty"`
+
+	// Stage is the path of the stack's Stage, and App is the first stack of the cloud assembly. Only a deploy knows them.
+	Stage string         `json:"stage,omitempty"`
+	App   addrs.StackRef `json:"app,omitzero"`
+	// Preview is true if the request names a preview.
+	Preview bool `json:"preview,omitempty"`
+	// Cleanup is true for the second run of a stack whose cleanup was deferred.
+	Cleanup bool `json:"cleanup,omitempty"`
+}
+
+// Footprint is what the run of an outermost stack has found and done. It is stored with the run's result, so that any process which closes
+// the run writes the same record of what the stack runs.
+type Footprint struct {
+	// FoundETag is the ETag of the state that the run has planned from. It is empty if there was none.
+	FoundETag string `json:"foundEtag,omitempty"`
+	// Operated is true if the run has begun an operation.
+	Operated bool `json:"operated,omitempty"`
+	// LeavesJournal is true if a rollback has not reverted all the deploys that the rollback journal lists.
+	LeavesJournal bool `json:"leavesJournal,omitempty"`
+	// Unlocked is true for a deploy that has ended without the stack's lock. RecordETag is then the ETag of the record that it may replace,
+	// or "" if there was none.
+	Unlocked   bool   `json:"unlocked,omitempty"`
+	RecordETag string `json:"recordEtag,omitempty"`
+}
