@@ -122,7 +122,9 @@ func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan
 	for i, v := range views.Views {
 		id := runstore.StackID(addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})
 		views.Views[i].StateETag = views.Bindings[id].StateETag
-		views.Views[i].SecurityGroups = views.SecurityGroups[id]
+		if names, ok := views.SecurityGroups[id]; ok {
+			views.Views[i].SecurityGroups = names
+		}
 	}
 	return views.Views, err
 }

@@ -23,7 +23,7 @@ import (
 func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 	views := runstore.PlanViews{
 		Bindings: map[string]plancheck.Binding{}, Deletions: map[string][]plancheck.Deletion{}, Outside: map[string]map[string]string{},
-		Live: map[string]crossstack.Live{}, SSMValues: map[string]map[string]string{}, SecurityGroups: map[string]map[string]string{},
+		Live: map[string]crossstack.Live{}, SSMValues: map[string]map[string]string{},
 	}
 	for i, root := range plans {
 		views.LeftOut = append(views.LeftOut, root.leftOut...)
@@ -36,9 +36,6 @@ func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 			}
 			if values := p.shownSSM(); len(values) > 0 {
 				views.SSMValues[runstore.StackID(p.ref())] = values
-			}
-			if len(p.View.SecurityGroups) > 0 {
-				views.SecurityGroups[runstore.StackID(p.ref())] = p.View.SecurityGroups
 			}
 			// A stack that could not be compared was shown as such, so its run is not limited to a list of deletions.
 			if !p.isUndecided() {

@@ -22,7 +22,7 @@ type PlanViews struct {
 	Outside map[string]map[string]string `json:"outside,omitempty"`
 	// SSMValues has the values of the plain SSM parameters that the updates send, by StackID and dynamic reference.
 	SSMValues map[string]map[string]string `json:"ssmValues,omitempty"`
-	// SecurityGroups has plan.StackView.SecurityGroups by StackID. Release 0.10.0 did not store it.
+	// SecurityGroups is where release 0.11.0 has stored plan.StackView.SecurityGroups, by StackID.
 	SecurityGroups map[string]map[string]string `json:"securityGroups,omitempty"`
 	// LeftOut are the stacks of the request that stay with CloudFormation.
 	LeftOut []addrs.StackRef `json:"leftOut,omitempty"`
