@@ -85,7 +85,17 @@ func (t *turn) reviewOf(ctx context.Context, decided eventlog.Event, stacks []ad
 
 // approvalsOf returns the rollout's approvals that have released a job. They are only for the run's audit record. An admission rule counts
 // the reviews in the run's own approval request.
-func (t *turn) approvalsOf(ctx context.Context, j job) (reviews []runlog.Review, _ error) {
+func (t *turn) approvalsOf(ctx context.Context, j job) ([]runlog.Review, error) {
+	own, err := t.approvalsWhere(ctx, j, func(request rollout.Data) bool { return t.releases(request, j) })
+	if err != nil {
+		return nil, err
+	}
+	earlier, err := t.approvalsBeforeRetry(ctx, j)
+	return slices.Concat(earlier, own), err
+}
+
+// approvalsWhere returns the rollout's approvals of some requests, as reviews of a job's stacks.
+func (t *turn) approvalsWhere(ctx context.Context, j job, counts func(request rollout.Data) bool) (reviews []runlog.Review, _ error) {
 	requests := map[string]int{}
 	for _, e := range t.j.Events {
 		if e.Type == rollout.ApprovalRequested {
@@ -96,7 +106,7 @@ func (t *turn) approvalsOf(ctx context.Context, j job) (reviews []runlog.Review,
 	for _, e := range t.j.Events {
 		approved := e.Type == eventlog.ApprovalDecided && e.Result == spec.Approve
 		// A driver chooses the IDs of its requests. If it repeats one, the approver has not seen the later plans.
-		if !approved || requests[e.Data.Reply] != 1 || !t.releases(e.Data, j) {
+		if !approved || requests[e.Data.Reply] != 1 || !counts(e.Data) {
 			continue
 		}
 		review, err := t.reviewOf(ctx, e, stackRefsOf(j.work.Targets))
@@ -106,6 +116,65 @@ func (t *turn) approvalsOf(ctx context.Context, j job) (reviews []runlog.Review,
 		reviews = append(reviews, review)
 	}
 	return reviews, nil
+}
+
+// approvalsBeforeRetry returns the approvals that a retry's job relies on, and that only the failed rollouts have received. A retry
+// repeats only the last of several approval steps in a row.
+func (t *turn) approvalsBeforeRetry(ctx context.Context, j job) (reviews []runlog.Review, _ error) {
+	if j.approved == nil || j.work.Returning {
+		return nil, nil
+	}
+
+	later := slices.Clone(t.j.Events)
+	skipped := func(request rollout.Data) bool {
+		repeated := slices.ContainsFunc(later, func(e eventlog.Event) bool {
+			return e.Type == rollout.ApprovalRequested && isOfStep(e.Data) && slices.Equal(e.Data.Position, request.Position)
+		})
+		return isOfStep(request) && !repeated && guards(t.order, request.Position, j.approved.Step.Position)
+	}
+	for retry := t.order.Retry; retry != nil; {
+		order, err := t.readOrder(ctx, retry.Of)
+		if err != nil || order == nil { // The failed rollout may have expired.
+			return reviews, err
+		}
+		log, _, err := t.loadLog(ctx, order.ID)
+		if err != nil {
+			return nil, err
+		}
+
+		found, err := (&turn{Engine: t.Engine, order: order, j: log}).approvalsWhere(ctx, j, skipped)
+		if err != nil {
+			return nil, err
+		}
+		reviews = slices.Concat(found, reviews)
+		later = append(later, log.Events...)
+		retry = order.Retry
+	}
+	return reviews, nil
+}
+
+// isOfStep reports whether an approval step of the flow has made a request, and neither a policy, a deploy step nor a revert.
+func isOfStep(request rollout.Data) bool {
+	return request.DecisionID == "" && request.Reply != eventlog.RevertReply && !strings.HasPrefix(request.Reply, stepReply)
+}
+
+// guards reports whether a step is among the first deploy and destroy steps after an approval step. Those end at the next approval step
+// that follows one of them, so several approvals in a row guard the same steps.
+func guards(o *spec.Order, approval, step []int) bool {
+	begun := false
+	for _, s := range o.Steps() {
+		switch {
+		case slices.Compare(s.Position, approval) <= 0:
+		case s.Type == spec.ApprovalType && begun:
+			return false
+		case s.Type == spec.DeployType || s.Type == spec.DestroyType:
+			if slices.Equal(s.Position, step) {
+				return true
+			}
+			begun = true
+		}
+	}
+	return false
 }
 
 // releases reports whether a job has waited for an approval request. An approval step or a policy also releases a step whose plan has been
@@ -118,6 +187,8 @@ func (t *turn) releases(request rollout.Data, j job) bool {
 		return true
 	case j.work.Returning || request.Reply == eventlog.RevertReply || strings.HasPrefix(request.Reply, stepReply):
 		return false
+	case isOfStep(request):
+		return guards(t.order, request.Position, j.approved.Step.Position)
 	}
 
 	return slices.ContainsFunc(t.order.ReleasedBy(request), func(s spec.Step) bool {

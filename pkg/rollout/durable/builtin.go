@@ -44,12 +44,12 @@ func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 	need, err := c.Need(t.order)
 	if err == nil && need.Origin != "" {
 		err = asFailure(codes.NotAllowed, t.Site.MayReach(ctx, t.order, need.Origin))
-		t.noteDeniedCall(nil, err)
+		t.noteDeniedCall(c.Inputs.Environment, err)
 	}
 	for _, w := range need.Work {
 		if err == nil {
 			err = t.checkWorkAllowed(ctx, w)
-			t.noteDeniedCall(&w, err)
+			t.noteDeniedWork(w, err)
 		}
 		if err == nil && c.Function != builtinBake {
 			_, err = parallel.Map(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
@@ -123,7 +123,7 @@ func (t *turn) probe(ctx context.Context, in builtinInputs) error {
 	}
 	if err != nil {
 		err = asFailure(codes.NotAllowed, err)
-		t.noteDeniedCall(nil, err)
+		t.noteDeniedCall(in.Environment, err)
 		return err
 	}
 	status, body, err := t.Web.Do(ctx, http.MethodGet, address, http.Header{}, nil)

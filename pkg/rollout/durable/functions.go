@@ -71,7 +71,7 @@ func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func(
 	do, err := t.Site.Function(ctx, t.order, f)
 	if err != nil {
 		err = asFailure(codes.NotAllowed, err)
-		t.noteDeniedCall(nil, err)
+		t.noteDeniedCall("", err)
 		return nil, err
 	}
 	payload, err := format.Marshal(inputs)

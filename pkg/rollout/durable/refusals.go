@@ -85,22 +85,46 @@ func (t *turn) noteRefusedJob(j job, runID string, err error) {
 	}
 }
 
-// noteDeniedCall notes the current call if err says that a rule has refused it. w is the refused work, or nil if the call needs none. A
-// call has one record, because the rollout ends at its first refusal.
-func (t *turn) noteDeniedCall(w *Work, err error) {
+// denialOf returns why a rule has refused the current call with err, unless that is noted already. A call has one record, because the
+// rollout ends at its first refusal.
+func (t *turn) denialOf(err error) (why diag.Diagnostic, denied bool) {
 	failed, ok := errors.AsType[*spec.Failure](err)
 	if !ok || !t.isDenial(failed) || slices.ContainsFunc(t.j.Refusals, func(r refusal) bool { return r.Call == len(t.j.Entries) }) {
+		return why, false
+	}
+	return whyRefused(failed), true
+}
+
+// noteDeniedWork notes the current call if err says that a rule has refused its work on stacks.
+func (t *turn) noteDeniedWork(w Work, err error) {
+	why, denied := t.denialOf(err)
+	if !denied {
 		return
 	}
 
-	r := refusal{Command: audit.RolloutStep, Audit: t.auditOf(stackRefsOf(t.order.Targets())), Why: whyRefused(failed)}
-	if w != nil {
-		r.Audit = t.auditOfWork(*w)
-		if w.Changes() {
-			r.Command = w.Command
-		}
+	r := refusal{Command: audit.RolloutStep, Audit: t.auditOfWork(w), Why: why}
+	if w.Changes() {
+		r.Command = w.Command
 	}
 	t.noteRefusal(r)
+}
+
+// noteDeniedCall notes the current call if err says that a rule has refused its function or its address. The record names the stacks of
+// the call's environment, or else of the current step's. If that is not known either, it names all of the rollout's stacks.
+func (t *turn) noteDeniedCall(environment string, err error) {
+	why, denied := t.denialOf(err)
+	if !denied {
+		return
+	}
+
+	if environment == "" && t.summary.Step != nil {
+		environment = t.summary.Step.Environment
+	}
+	stacks := t.stacksIn(environment)
+	if len(stacks) == 0 {
+		stacks = t.stacksIn("")
+	}
+	t.noteRefusal(refusal{Command: audit.RolloutStep, Audit: t.auditOf(stacks), Why: why})
 }
 
 func whyRefused(failed *spec.Failure) diag.Diagnostic {

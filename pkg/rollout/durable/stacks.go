@@ -83,7 +83,7 @@ func (t *turn) stepJobs(ctx context.Context, work []Work) ([]job, error) {
 		if t.summary.Step != nil && w.Command != runlog.CommandPlan {
 			approved, err := t.approvedPlan(ctx, w)
 			if err != nil {
-				t.noteDeniedCall(&w, err)
+				t.noteDeniedWork(w, err)
 				return nil, err
 			}
 			if approved != nil {
