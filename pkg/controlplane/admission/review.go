@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -17,6 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -102,6 +105,10 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		plans = append(plans, planrisk.Family(asked.Plans, s)...)
 	}
 	asked.Plans, asked.Task.Seen, asked.Digest = plans, nil, digestOf(sub.Run, mine)
+	if len(asked.Task.Body) == 0 && !audit.PublishesOnly(req.Audit) {
+		records := deployed.Store{States: stackstate.New(engine.States, engine.Log)}
+		asked.Running = approval.ReadRunning(ctx, records, mine, approval.RequestedBy(req.Audit))
+	}
 	asked.Warnings = append(withoutFreezes(asked.Warnings), stale...)
 	if decision.Verdict == "" {
 		asked.Warnings = append(asked.Warnings, approvalFrozen(diag.Warning, sub.Run, frozen)...)

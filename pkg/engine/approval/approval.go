@@ -45,6 +45,8 @@ type Request struct {
 	Reviews []runlog.Review    `json:"reviews,omitempty"`
 	// Successor is the newer deploy that has superseded the run. A request never has both a successor and reviews.
 	Successor string `json:"successor,omitempty"`
+	// Running has the commits that the reviewer's stacks run now. It is set only in the copy of the request that is sent to a reviewer.
+	Running []Running `json:"running,omitempty"`
 	// Digest is a hash of the stacks and plans that a reviewer is shown. It is set only in the copy of the request that is sent to a
 	// reviewer.
 	Digest string `json:"digest,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Running is the commit that some stacks of a request run at the time of a review. Its commit, subject and link are claims of the callers
@@ -28,6 +29,14 @@ type Requested struct {
 	audit.Revision
 	// Revert is true if the request returns to an earlier version.
 	Revert bool
+}
+
+// RequestedBy returns what the run with an audit record deploys. The record may be nil.
+func RequestedBy(a *runlog.Audit) Requested {
+	if a == nil {
+		return Requested{}
+	}
+	return Requested{Revision: audit.Revision{Commit: a.Commit, SourceURL: a.SourceURL}, Revert: a.Revert != nil}
 }
 
 // ReadRunning reads what some outermost stacks run. Stacks with the same result share an entry. A record that can't be read gets a note,

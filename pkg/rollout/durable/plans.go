@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	rule "github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -20,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -295,9 +298,17 @@ func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p stepPlan) 
 	}
 	if err == nil {
 		shown.Commit = o.Origin.Commit
-		shown.Subject = o.Origin.Subject
+		shown.Subject = audit.Subject(o.Origin.Commit, o.Origin.Subject) // Release 0.11.0 has stored it as it came.
 	}
 	return shown, err
+}
+
+// requestedIn returns the commit that a plan deploys. A destroy step deploys none.
+func requestedIn(p spec.Plan) rule.Requested {
+	if p.Step.StepType == spec.DestroyType {
+		return rule.Requested{}
+	}
+	return rule.Requested{Revision: audit.Revision{Commit: p.Commit, SourceURL: p.SourceURL}, Revert: p.Version != ""}
 }
 
 // announce passes an approval request to Notify.
@@ -335,6 +346,9 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 		return request, err
 	}
 	request.Reply = summary.Approval.Reply
+	if request.Reply != eventlog.RevertReply || o.Revert != nil { // The message of a failed rollout says nothing about its revert.
+		request.Message = o.Origin.Message
+	}
 	if request.Actions, err = e.actions(ctx, o, j, *summary.Approval, visible); err != nil {
 		return request, err
 	}
@@ -350,6 +364,8 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 		if prunesHidden || slices.ContainsFunc(p.Stacks, func(s addrs.StackRef) bool { return !visible(s) }) {
 			shown.Stacks = []plan.StackView{}
 			shown.Withheld = true
+		} else {
+			shown.Running = rule.ReadRunning(ctx, deployed.Store{States: e.states()}, p.Stacks, requestedIn(shown))
 		}
 		if p.Step.StepType == spec.DestroyType && slices.ContainsFunc(request.Plans, func(earlier spec.Plan) bool {
 			return earlier.Step.StepType == spec.DeployType && earlier.Step.Environment == p.Step.Environment

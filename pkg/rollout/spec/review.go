@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -16,6 +17,8 @@ type Review struct {
 	// approval.
 	Reply string `json:"reply,omitempty"`
 	Plans []Plan `json:"plans"`
+	// Message is what the rollout's caller has said with --message.
+	Message string `json:"message,omitempty"`
 	// Reverted has one sentence for each environment that was reverted after an earlier stage of this rollout deployed it. The approver has to
 	// acknowledge these reverts.
 	Reverted []string `json:"reverted,omitempty"`
@@ -32,6 +35,8 @@ type Plan struct {
 	// Commit and Subject describe the git commit that is deployed.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
+	// Running has the commits that the stacks run now. It is empty if the plan is withheld.
+	Running []approval.Running `json:"running,omitempty"`
 	// SourceURL is the address of the pull request or job that the rollout's caller has reported.
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// Locations are the accounts and regions of the stacks.
