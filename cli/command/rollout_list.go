@@ -29,9 +29,10 @@ func newRolloutList(inv *invocation) *cobra.Command {
 		Use:     "list",
 		Aliases: []string{"ls"},
 		Short:   "List the rollouts, and show where each app is on its way to production",
-		Long: `List shows the rollouts, newest first, and then the board. The board has each app's commit in each environment, the newer
-versions that wait or have failed, and the current and coming freezes. --versions lists the versions instead, with the IDs that
-"slipway rollout revert --to" takes. With --json, list prints the rollouts, and with --versions --json the versions.`,
+		Long: `List shows the rollouts, newest first, and then the board. The board has each app's commit in each environment, also after
+a plain deploy, the newer versions that wait or have failed, and the current and coming freezes. --versions lists the versions
+instead, with the IDs that "slipway rollout revert --to" takes. With --json, list prints the rollouts, and with --versions --json
+the versions.`,
 		Example: `  slipway rollout list --limit 5 --local
   slipway rollout list --versions --json --local`,
 		Args:              noArguments,
@@ -72,20 +73,16 @@ func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (
 // printBoard prints the list of rollouts and the board. The list needs no admission rule, so a board that can't be read is only a warning.
 func (rc rolloutClient) printBoard(ctx context.Context, list []eventlog.Listed) {
 	c := rc.plane.Capabilities()
-	var shown board.Board
-	var err error
-	if len(list) > 0 {
-		shown, err = c.RolloutQueries.Board(ctx)
-	}
+	shown, err := c.RolloutQueries.Board(ctx)
 
 	rc.streams.RolloutBoard(list, shown, cmp.Or(c.Clock, rc.clock).Now())
 	switch {
 	case err != nil:
 		rc.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Code: "versions_unreadable", Summary: "the versions of the environments can't be read", Detail: err.Error(),
+			Severity: diag.Warning, Code: "versions_unreadable", Summary: "the board can't be read", Detail: err.Error(),
 		}})
-	case len(shown.Tables) > 0:
-		rc.noteLimitedVersions()
+	case len(shown.Tables) > 0 && c.Queries != nil:
+		rc.streams.Notice("The admission policy limits the board to the stacks that your rules cover, or that you may approve.")
 	}
 }
 

@@ -52,7 +52,7 @@ func TestAShownRolloutAdvisesNoApprovalDuringAFreeze(t *testing.T) {
 		r := views.NewRolloutDocument("r9")
 		r.RunWait = &eventlog.RunWait{RunID: "r1", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
 
-		clientWithBoard(new(strings.Builder), board.Activity{Rollout: r.ID, Frozen: frozen}, nil).noteFreeze(t.Context(), r)
+		clientWithBoard(new(strings.Builder), board.Activity{Origin: board.Origin{Rollout: r.ID}, Frozen: frozen}, nil).noteFreeze(t.Context(), r)
 
 		if advises := strings.Contains(r.RunWait.Reason, "runs approve"); advises == frozen {
 			t.Errorf("with frozen=%v, the reason is %q", frozen, r.RunWait.Reason)

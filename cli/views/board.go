@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
@@ -53,6 +53,9 @@ func (s *Streams) boardTable(t board.Table, now time.Time) {
 	rows := [][]string{append([]string{"STACKS"}, environments...)}
 	for _, app := range t.Apps {
 		columns := [][]string{stacksColumn(app.Stacks)}
+		if app.Place != "" {
+			columns[0] = append(columns[0], Clean(app.Place))
+		}
 		for _, cell := range app.Cells {
 			columns = append(columns, s.cellLines(cell, now))
 		}
@@ -70,7 +73,7 @@ func (s *Streams) boardTable(t board.Table, now time.Time) {
 
 	starts = columnStarts(collections.Map(environments, func(name string) []string { return []string{"  " + name, ""} }), 0)
 	for _, app := range t.Apps {
-		s.Out.printWrapped(s.Out.palette().bold(Clean(texts.FirstFew(app.Stacks, maxBoardStacks))), 0)
+		s.Out.printWrapped(s.Out.palette().bold(Clean(texts.JoinNonEmpty(" in ", texts.FirstFew(app.Stacks, maxBoardStacks), app.Place))), 0)
 		for i, cell := range app.Cells {
 			for _, row := range sideBySide([][]string{{"  " + environments[i]}, s.cellLines(cell, now)}) {
 				_, _ = fmt.Fprintln(s.Out.Writer, columnRow(row, starts, width))
@@ -108,31 +111,28 @@ func stacksColumn(stacks []string) []string {
 
 func (s *Streams) cellLines(cell board.Cell, now time.Time) (lines []string) {
 	for _, v := range cell.Running {
-		text := texts.JoinNonEmpty(", ", ago(v.Since, now), v.Note())
+		text := texts.JoinNonEmpty(", ", ago(v.Since, now), string(v.Mark))
 		if len(cell.Running) > 1 {
 			text += " (" + texts.FirstFew(v.Stacks, 2) + ")"
 		}
-		lines = append(lines, Clean(versionName(v.Commit, v.Version)+"  "+text))
+		lines = append(lines, Clean(v.Name+"  "+text))
 	}
 
 	p := s.Out.palette()
 	for _, a := range cell.Activity {
 		text := a.Text
-		if a.State == board.NeedsApproval {
-			text += " (" + shortRolloutID(a.Rollout) + ")"
-		}
-		if a.Frozen && a.State != board.Refused {
-			text += ", frozen"
+		if a.Approval != nil {
+			text += " (" + board.ShortID(a.Approval.ID()) + ")"
 		}
 
 		text = Clean(text)
-		switch a.State {
-		case board.Failed, board.Refused:
+		switch a.Standing {
+		case standing.Failed, standing.Refused, standing.Expired:
 			text = p.red(text)
-		case board.NeedsApproval, board.Paused, board.Reverting, board.Reverted:
+		case standing.NeedsApproval, standing.Paused, standing.Partial:
 			text = p.yellow(text)
 		}
-		lines = append(lines, texts.JoinNonEmpty("  ", Clean(versionName(a.Commit, a.Version)), text))
+		lines = append(lines, texts.JoinNonEmpty("  ", Clean(a.Name), text))
 	}
 
 	if len(lines) == 0 {
@@ -140,11 +140,6 @@ func (s *Streams) cellLines(cell board.Cell, now time.Time) (lines []string) {
 	}
 	return lines
 }
-
-func versionName(commit, version string) string { return cmp.Or(shortCommit(commit), version) }
-
-// shortRolloutID keeps the last digits of an ID, which commands accept for the whole.
-func shortRolloutID(id string) string { return "…" + id[max(len(id)-6, 0):] }
 
 // ago returns roughly how long before now something has happened, or "" for the zero time.
 func ago(t, now time.Time) string {
@@ -185,10 +180,10 @@ func (s *Streams) adviseOn(app board.App) {
 			printed[a.Next] = true
 
 			advice := "An approver can run `" + a.Next + "`."
-			switch a.State {
-			case board.Paused:
+			switch a.Standing {
+			case standing.Paused:
 				advice = "`" + a.Next + "` resumes it."
-			case board.Refused:
+			case standing.Refused:
 				advice = "`" + a.Next + "` repeats the stage that a freeze has refused."
 			}
 			s.Notice("Rollout %s of %s: %s", a.Rollout, texts.FirstFew(app.Stacks, 2), advice)
@@ -207,7 +202,7 @@ func (s *Streams) rolloutWaits(list []eventlog.Listed, b board.Board) {
 		wait := *r.RunWait
 		if wait.For == runlog.ForApproval {
 			shown := b.ActivitiesOf(r.ID)
-			if slices.ContainsFunc(shown, func(a board.Activity) bool { return a.State == board.NeedsApproval && a.Next != "" }) {
+			if slices.ContainsFunc(shown, func(a board.Activity) bool { return a.Approval != nil }) {
 				continue
 			}
 			if len(shown) == 0 || b.HoldsBack(r.ID) {

@@ -7,9 +7,10 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -22,12 +23,13 @@ func boardWith(a board.Activity) board.Board {
 
 func boardOfTwoApps() board.Board {
 	at := func(commit string, age time.Duration) []board.Running {
-		return []board.Running{{Commit: commit, Since: boardTime.Add(-age), Status: versions.StatusDeployed}}
+		return []board.Running{{Origin: board.Origin{Name: commit}, Since: boardTime.Add(-age)}}
 	}
 	waits := board.Activity{
-		Rollout: "270104114800008820", Commit: "40fbf61", State: board.NeedsApproval, Text: "waits for an approval", Next: "slipway runs approve r1",
+		Origin: board.Origin{Rollout: "270104114800008820", Name: "40fbf61"}, Standing: standing.NeedsApproval, Text: "waits for an approval",
+		Next: "slipway runs approve r1", Approval: &standing.Pending{Rollout: "270104114800008820"},
 	}
-	refused := board.Activity{Commit: "35d48bc", State: board.Refused, Text: "was refused by a freeze", Frozen: true}
+	refused := board.Activity{Origin: board.Origin{Name: "35d48bc"}, Standing: standing.Refused, Text: "was refused by a freeze", Frozen: true}
 	orders := []string{"OrdersData", "OrdersService"}
 
 	return board.Board{
@@ -38,7 +40,10 @@ func boardOfTwoApps() board.Board {
 			{Stacks: orders, Cells: []board.Cell{{Running: at("35d48bc", time.Hour)}, {Activity: []board.Activity{refused}}}},
 		}}},
 		Freezes: []board.Freeze{
-			{Reason: "Year-end freeze", Until: boardTime.Add(24 * time.Hour), Current: true, Stacks: orders, Environments: []string{"production"}},
+			{
+				Notice: freeze.Notice{Reason: "Year-end freeze", Until: boardTime.Add(24 * time.Hour), Current: true},
+				Stacks: orders, Environments: []string{"production"},
+			},
 		},
 	}
 }
@@ -90,15 +95,16 @@ OrdersData, OrdersService
 func TestTheListAdvisesAnApprovalOnlyIfNoFreezeWouldRefuseIt(t *testing.T) {
 	wait := &eventlog.RunWait{RunID: "r1", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
 	list := []eventlog.Listed{{Summary: eventlog.Summary{ID: "r9", RunWait: wait}}}
+	own := board.Origin{Rollout: "r9"}
 
 	for name, test := range map[string]struct {
 		board board.Board
 		want  int
 	}{
-		"the board has the advice":        {boardWith(board.Activity{Rollout: "r9", State: board.NeedsApproval, Next: "slipway runs approve r1"}), 1},
-		"the run of a single stack waits": {boardWith(board.Activity{Rollout: "r9", State: board.Deploying}), 1},
-		"the stack is frozen":             {boardWith(board.Activity{Rollout: "r9", State: board.NeedsApproval, Frozen: true}), 0},
-		"the rollout is another team's":   {boardWith(board.Activity{Rollout: "r8", State: board.Deploying}), 0},
+		"the board has the advice":        {boardWith(board.Activity{Origin: own, Approval: &standing.Pending{Run: "r1"}, Next: "slipway runs approve r1"}), 1},
+		"the run has begun to wait since": {boardWith(board.Activity{Origin: own, Standing: standing.Running}), 1},
+		"the stack is frozen":             {boardWith(board.Activity{Origin: own, Standing: standing.NeedsApproval, Frozen: true}), 0},
+		"the rollout is another team's":   {boardWith(board.Activity{Origin: board.Origin{Rollout: "r8"}, Standing: standing.Running}), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := printedBoard(list, test.board, 0)

@@ -42,7 +42,7 @@ func TestARolloutShowsThatItsRunNeedsAnApproval(t *testing.T) {
 	for name, show := range map[string]func(*Streams) error{
 		"show": func(s *Streams) error { return s.Rollout(r, false) },
 		"list": func(s *Streams) error {
-			s.RolloutBoard([]eventlog.Listed{{Summary: r.Summary}}, boardWith(board.Activity{Rollout: r.ID, State: board.Deploying}), time.Time{})
+			s.RolloutBoard([]eventlog.Listed{{Summary: r.Summary}}, boardWith(board.Activity{Origin: board.Origin{Rollout: r.ID}, Text: "is deploying"}), time.Time{})
 			return nil
 		},
 	} {

@@ -14,5 +14,5 @@ func (d Admitter) board(ctx context.Context, grant *admission.Grant) (board.Boar
 	if err != nil {
 		return board.Board{}, err
 	}
-	return d.Engine.Board(ctx, board.Viewer{Covers: grant.Covers, Principal: grant.Principal(), Freezes: freezes})
+	return d.Engine.Board(ctx, board.Viewer{Covers: grant.Covers, Principal: grant.Principal(), Freezes: freezes}, nil)
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -104,6 +105,7 @@ type Plane struct {
 	failures   atomic.Int32                 // how many invocations of the rollout handler have failed in a row
 	watchers   atomic.Int32                 // how many callers wait for the run of another process
 	lastSearch atomic.Int64                 // the result of lastSearchTime, in Unix nanoseconds
+	records    deployed.Cache               // what the board has read
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -155,7 +157,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 
 	r := p.rollouts()
 	c.Rollouts = r
-	c.RolloutQueries = rolloutQueries{engine: r.Engine, paused: r.Paused}
+	c.RolloutQueries = rolloutQueries{engine: r.Engine, paused: r.Paused, records: &p.records}
 	c.RolloutPaused = r.Paused
 	return c
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -99,8 +100,9 @@ func (r rollouts) removeCopiesOfEnded(ctx context.Context) {
 // rolloutQueries reads the status of rollouts from the state bucket. It applies no access control, because the user can read the whole
 // bucket anyway.
 type rolloutQueries struct {
-	engine *durable.Engine
-	paused func(ctx context.Context, id string) (bool, error)
+	engine  *durable.Engine
+	paused  func(ctx context.Context, id string) (bool, error)
+	records *deployed.Cache
 }
 
 func anyStack(addrs.StackRef) bool { return true }
@@ -115,7 +117,7 @@ func (q rolloutQueries) Versions(ctx context.Context) ([]versions.Deployed, erro
 
 // Board implements plane.RolloutQueries. It has no freezes, because they bind only the requests to a control plane.
 func (q rolloutQueries) Board(ctx context.Context) (board.Board, error) {
-	return q.engine.Board(ctx, board.Viewer{Paused: q.paused})
+	return q.engine.Board(ctx, board.Viewer{Paused: q.paused}, q.records)
 }
 
 // Attend implements plane.Rollouts.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
@@ -69,7 +70,7 @@ func (p *pipeline) wantBoard(b board.Board, want ...string) {
 			for i, cell := range app.Cells {
 				line := fmt.Sprint(app.Stacks, " ", t.Environments[i], ":")
 				for _, v := range cell.Running {
-					line += strings.TrimRight(" "+v.Version+" "+v.Note(), " ")
+					line += strings.TrimRight(" "+v.Version+" "+string(v.Mark), " ")
 				}
 				for _, a := range cell.Activity {
 					line += strings.TrimRight("; "+strings.TrimSpace(a.Version+" "+a.Text)+" "+a.Next, " ")
@@ -153,7 +154,7 @@ func TestTheBoardAdvisesNoApprovalThatAFreezeWouldRefuse(t *testing.T) {
 			p.teamsPolicy(fmt.Sprintf(freeze, test.except))
 
 			activity := p.boardOf(p.caller(boss)).Tables[0].Apps[0].Cells[1].Activity
-			if len(activity) != 1 || activity[0].State != board.NeedsApproval {
+			if len(activity) != 1 || activity[0].Standing != standing.NeedsApproval {
 				t.Fatalf("production has %+v, want the approval", activity)
 			}
 			if advises := activity[0].Next != ""; advises != test.advises {
@@ -172,17 +173,17 @@ func TestTheBoardFollowsABakeAndItsRevertDuringAFreeze(t *testing.T) {
 	first := p.order.ID
 	bad := p.baking()
 	staging := "[web-app] staging: " + first
-	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] production: "+bad.id+"; "+bad.id+" is baking", staging)
+	p.wantBoard(p.boardOf(p.caller(ann)), staging, "[web-app] production: "+bad.id+"; "+bad.id+" is baking")
 
 	p.freeze(productionAccount)
 	frozen := "the winter sale [web-app] [production] current=true"
 	p.firing = true
 	bad.advance()
 	waits := " has failed, and its revert waits for an approval slipway runs approve " + bad.launched[0].RunID
-	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] production: "+bad.id+" incomplete; "+bad.id+waits, staging, frozen)
+	p.wantBoard(p.boardOf(p.caller(ann)), staging, "[web-app] production: "+bad.id+"; "+bad.id+waits, frozen)
 
 	bad.approve()
-	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] production: "+first+"; "+bad.id+" has failed, and was reverted", staging, frozen)
+	p.wantBoard(p.boardOf(p.caller(ann)), staging, "[web-app] production: "+first+"; "+bad.id+" has failed, and was reverted", frozen)
 }
 
 func TestTheBoardTellsAStepsEnvironmentsApart(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -15,11 +16,11 @@ import (
 )
 
 // activities returns what a rollout does in each environment, or how it has ended there. columns are those of its app.
-func (r *reader) activities(f followed, columns []eventlog.Environment, newest bool) map[string]Activity {
+func (r *reader) activities(f followed, columns []*column, newest bool) map[string]Activity {
 	found := map[string]Activity{}
-	reverts := isRevert(f.Entry) || f.summary.Failure != nil
+	reverts := f.isRevert() || f.summary.Failure != nil
 	switch {
-	case isRevert(f.Entry):
+	case f.isRevert():
 	case f.summary.Failure != nil:
 		f.noteFailure(found)
 	case !f.summary.Over() && !f.summary.Complete:
@@ -31,28 +32,30 @@ func (r *reader) activities(f followed, columns []eventlog.Environment, newest b
 
 	// An approval and a retry are for the whole step, so a freeze of one of its environments counts for all of them.
 	var stacks []addrs.StackRef
-	for _, e := range slices.Concat(f.Environments, columns) {
+	for _, e := range f.Environments {
 		if _, has := found[e.Name]; has {
 			stacks = append(stacks, e.Stacks...)
 		}
 	}
+	for _, c := range columns {
+		if _, has := found[c.name]; has && f.Environments == nil {
+			stacks = append(stacks, c.stacks...)
+		}
+	}
 
 	for name, a := range found {
-		a.Rollout = f.ID
-		a.Version = f.Version
-		a.Commit = f.Commit
-		a.Subject = f.Subject
+		a.Origin = Origin{Rollout: f.ID, Version: f.Version, Commit: f.Commit, Subject: f.Subject}
 		switch {
-		case a.State == Refused && eventlog.HasReason(f.summary.Failure, codes.Frozen):
+		case a.Standing == standing.Refused && eventlog.HasReason(f.summary.Failure, codes.Frozen):
 			a.Frozen = r.Freezes.Match(r.Principal, stacks, r.Now) != nil
-			if newest && f.summary.Over() && r.Now.Sub(f.summary.FinishedAt) < r.RetryTime {
+			if !a.Frozen && newest && f.summary.Over() && r.Now.Sub(f.summary.FinishedAt) < r.RetryTime {
 				a.Next = "slipway rollout retry " + f.ID
 			}
 		case !reverts: // A revert works during a freeze.
 			a.Frozen = r.Freezes.Match(f.Principal(), stacks, r.Now) != nil
 		}
 		if a.Frozen {
-			a.Next = ""
+			a.withhold("a freeze holds it back")
 		}
 		found[name] = a
 	}
@@ -62,28 +65,42 @@ func (r *reader) activities(f followed, columns []eventlog.Environment, newest b
 // steps returns the steps that the rollout's first event lists.
 func (f followed) steps() []rollout.Data { return f.events[0].Steps }
 
-// environmentsAt returns the environments that a step or a stage concerns. If it names none, they are those of the next step that does. A
-// step that waits or checks after a deploy belongs to that deploy, if they are in one stage.
+// environmentsAt returns the environments that a step or a stage concerns. If it names none, they are those of the deploy that it checks,
+// or else those of the next one.
 func (f followed) environmentsAt(at rollout.Data) []string {
 	if at.Environment != "" {
 		return []string{at.Environment}
 	}
 
 	var before rollout.Data
+	approved := false
 	for _, step := range f.steps() {
 		order := slices.Compare(step.Position, at.Position)
-		followsDeploy := before.Stage != "" && before.Stage == at.Stage && at.StepType != "" && at.StepType != spec.ApprovalType
 		switch {
 		case step.Environment == "":
+			approved = approved || (order < 0 && step.StepType == spec.ApprovalType)
 		case order < 0:
 			before = step
-		case order > 0 && followsDeploy:
+			approved = false
+		case order > 0 && !approved && follows(at, before, step):
 			return environmentsOf(before.Environment)
 		default:
 			return environmentsOf(step.Environment)
 		}
 	}
 	return environmentsOf(before.Environment)
+}
+
+// follows reports whether a step without an environment belongs to the step before it, rather than to the next one that has one.
+func follows(at, before, next rollout.Data) bool {
+	inStageOf := func(other rollout.Data) bool { return at.Stage != "" && at.Stage == other.Stage }
+	switch {
+	case before.Environment == "" || at.StepType == "" || at.StepType == spec.ApprovalType:
+		return false
+	case at.StepType == spec.WaitType:
+		return inStageOf(before)
+	}
+	return inStageOf(before) || !inStageOf(next)
 }
 
 // position returns the stage or step that has started last.
@@ -105,20 +122,20 @@ func (f followed) noteProgress(found map[string]Activity) {
 
 	for _, name := range f.environmentsAt(at) {
 		a, held := f.held(name, "")
-		i := slices.IndexFunc(f.runs, func(run eventlog.RunWait) bool { return run.Environment == name })
-		running := i >= 0 && f.runs[i].For == ""
+		i := slices.IndexFunc(f.runs, func(run currentRun) bool { return run.environment == name })
+		running := i >= 0 && !f.runs[i].waits
 		switch {
 		case held:
 		case at.StepType == spec.DeployType && running:
-			a = Activity{State: Deploying, Text: "is deploying"}
+			a = Activity{Standing: standing.Running, Text: "is deploying"}
 		case at.StepType == spec.DeployType:
-			a = Activity{State: Waiting, Text: "waits to deploy"}
+			a = Activity{Standing: standing.Waiting, Text: "waits to deploy"}
 		case at.StepType == rollout.StacksSteps+"bake":
-			a = Activity{State: Baking, Text: "is baking"}
+			a = Activity{Standing: standing.Running, Text: "is baking"}
 		case at.StepType == spec.WaitType || at.StepType == "":
-			a = Activity{State: Waiting, Text: "waits"}
+			a = Activity{Standing: standing.Waiting, Text: "waits"}
 		default:
-			a = Activity{State: Deploying, Text: "is at the step " + lastWord(at.StepType)}
+			a = Activity{Standing: standing.Running, Text: "is at the step " + lastWord(at.StepType)}
 		}
 		found[name] = a
 	}
@@ -126,22 +143,22 @@ func (f followed) noteProgress(found map[string]Activity) {
 
 // held reports whether an open rollout goes on in an environment only if somebody acts, and returns that activity. subject begins its text.
 func (f followed) held(environment, subject string) (Activity, bool) {
-	approve := func(id string) Activity {
-		return Activity{State: NeedsApproval, Text: subject + "waits for an approval", Next: "slipway runs approve " + id}
+	approve := func(p standing.Pending) Activity {
+		return Activity{Standing: standing.NeedsApproval, Text: subject + "waits for an approval", Next: p.Command(), Approval: &p}
 	}
 
 	switch {
 	case f.summary.Status == eventlog.Expired:
-		return Activity{State: Failed, Text: subject + "was not approved in time"}, true
+		return Activity{Standing: standing.Expired, Text: subject + "was not approved in time"}, true
 	case f.summary.Status == eventlog.Waiting:
-		return approve(f.ID), true
+		return approve(standing.Pending{Rollout: f.ID, Until: f.summary.ApprovalUntil}), true
 	case f.summary.Paused:
-		return Activity{State: Paused, Text: subject + "is paused", Next: "slipway runs watch " + f.ID}, true
+		return Activity{Standing: standing.Paused, Text: subject + "is paused", Next: "slipway runs watch " + f.ID}, true
 	}
 
 	for _, run := range f.runs {
-		if run.Environment == environment && run.For == runlog.ForApproval {
-			return approve(run.RunID), true
+		if run.environment == environment && run.approval != nil {
+			return approve(*run.approval), true
 		}
 	}
 	return Activity{}, false
@@ -157,36 +174,43 @@ func (f followed) noteFailure(found map[string]Activity) {
 	for _, e := range f.events {
 		_, has := found[e.Data.Environment]
 		if e.Type == rollout.ServiceFailed && slices.Equal(e.Data.Position, failure.Position) && !has {
-			found[e.Data.Environment] = ending(cmp.Or(e.Data.Reason, failure.Reason))
+			found[e.Data.Environment] = failedFor(cmp.Or(e.Data.Reason, failure.Reason))
 		}
 	}
 	if len(found) > 0 {
 		return
 	}
 	for _, name := range f.environmentsAt(failure) {
-		found[name] = ending(failure.Reason)
+		found[name] = failedFor(failure.Reason)
 	}
 }
 
-func ending(reason string) Activity {
-	switch lastWord(reason) {
-	case codes.Frozen:
-		return Activity{State: Refused, Text: "was refused by a freeze"}
-	case codes.NotAllowed:
-		return Activity{State: Refused, Text: "was refused by a rule"}
-	case announce.ReasonRejected:
-		return Activity{State: Rejected, Text: "was rejected"}
-	case announce.ReasonCancelled:
-		return Activity{State: Cancelled, Text: "was cancelled"}
+// failedFor returns the line of a step that has failed for a reason.
+func failedFor(reason string) Activity {
+	code := lastWord(reason)
+	code = cmp.Or(map[string]string{announce.ReasonRejected: codes.Rejected, codes.NotAllowed: codes.NotAdmitted}[code], code)
+	a := Activity{Standing: standing.Of(standing.Facts{Result: runlog.ResultFailed, Code: code})}
+
+	switch {
+	case code == codes.Frozen:
+		a.Text = "was refused by a freeze"
+	case a.Standing == standing.Refused:
+		a.Text = "was refused by a rule"
+	case a.Standing == standing.Expired:
+		a.Text = "was not approved in time"
+	case a.Standing == standing.Failed:
+		a.Text = "has failed"
+	default:
+		a.Text = "was " + strings.ToLower(string(a.Standing))
 	}
-	return Activity{State: Failed, Text: "has failed"}
+	return a
 }
 
 // noteReverts adds the environments that a rollout reverts, either after its failure or because it was started for that.
 func (f followed) noteReverts(found map[string]Activity) {
 	subject := "has failed, and its revert "
 	var pending []string
-	if isRevert(f.Entry) {
+	if f.isRevert() {
 		subject = "a revert "
 		for _, e := range f.Environments {
 			pending = append(pending, e.Name)
@@ -205,11 +229,11 @@ func (f followed) noteReverts(found map[string]Activity) {
 
 		switch {
 		case e.Type == eventlog.RevertFailed && lastWord(e.Data.Reason) == codes.RevertNotApproved:
-			found[name] = Activity{State: Failed, Text: subject + "was not approved"}
+			found[name] = Activity{Standing: standing.Rejected, Text: subject + "was not approved"}
 		case e.Type == eventlog.RevertFailed:
-			found[name] = Activity{State: Failed, Text: subject + "has failed"}
-		case e.Type == eventlog.RevertSucceeded && !isRevert(f.Entry):
-			found[name] = Activity{State: Reverted, Text: "has failed, and was reverted"}
+			found[name] = Activity{Standing: standing.Failed, Text: subject + "has failed"}
+		case e.Type == eventlog.RevertSucceeded && !f.isRevert():
+			found[name] = Activity{Standing: standing.Failed, Text: "has failed, and was reverted"}
 		}
 	}
 	if f.summary.Over() {
@@ -219,7 +243,7 @@ func (f followed) noteReverts(found map[string]Activity) {
 	for _, name := range pending {
 		a, held := f.held(name, subject)
 		if !held {
-			a = Activity{State: Reverting, Text: subject + "is running"}
+			a = Activity{Standing: standing.Running, Text: subject + "is running"}
 		}
 		found[name] = a
 	}

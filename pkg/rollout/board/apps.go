@@ -1,139 +1,151 @@
 package board
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 )
 
-// app has the versions and the rollouts that are connected by the stacks that the caller may see.
+// app has the stacks and the rollouts of one row.
 type app struct {
-	deployed []versions.Deployed
+	stacks []deployed.Stack
 	// entries are those of the app's rollouts, newest first.
-	entries []eventlog.Entry
+	entries []*entry
 	// rollouts are those whose events have been read, oldest first.
 	rollouts []followed
 }
 
-// groups is a disjoint-set forest. Its elements are stacks and the IDs of rollouts.
-type groups map[string]string
+// member is a stack or a rollout.
+type member struct {
+	stack   addrs.StackRef
+	rollout string
+}
 
-func (g groups) root(element string) string {
-	parent, has := g[element]
+// groups is a disjoint-set forest.
+type groups map[member]member
+
+func (g groups) root(m member) member {
+	parent, has := g[m]
 	if !has {
-		return element
+		return m
 	}
-	g[element] = g.root(parent)
-	return g[element]
+
+	root := g.root(parent)
+	if root != parent {
+		g[m] = root
+	}
+	return root
 }
 
-func (g groups) join(element string, others ...string) {
-	root := g.root(element)
-	for _, other := range others {
-		if theirs := g.root(other); theirs != root {
-			g[theirs] = root
-		}
+// join ignores a zero b.
+func (g groups) join(a, b member) {
+	if b == (member{}) {
+		return
+	}
+	if ours, theirs := g.root(a), g.root(b); ours != theirs {
+		g[theirs] = ours
 	}
 }
 
-func stacksOf(d versions.Deployed) []addrs.StackRef {
-	return collections.Map(d.Stacks, func(name string) addrs.StackRef {
-		return addrs.StackRef{Account: d.Account, Region: d.Region, Name: name}
-	})
-}
-
-// visible returns an environment's stacks that the caller may see.
-func (r *reader) visible(e eventlog.Environment) []addrs.StackRef {
-	return slices.DeleteFunc(slices.Clone(e.Stacks), func(s addrs.StackRef) bool { return !r.Sees(s) })
-}
-
-// apps groups the versions and the rollouts. An entry without stacks, as release 0.10.0 wrote it, belongs to the app that has its version.
-func (r *reader) apps(entries []eventlog.Entry) []*app {
+// apps groups the stacks and the rollouts. Stacks are one app if they come from one assembly or run one version, or if a current rollout
+// has them. Two apps that have once shared a stack therefore part when both have been rolled out again.
+func (r *reader) apps() []*app {
 	g := groups{}
-	var known []string
-	for _, d := range r.Versions {
-		g.join(d.Version, slices.Concat(d.Earlier, d.Reverted, collections.Map(stacksOf(d), addrs.StackRef.String))...)
-		known = append(known, d.Version)
+	present := map[addrs.StackRef]bool{}
+	for _, s := range r.Stacks {
+		present[s.StackRef] = true
+		r.joinSources(g, s)
 	}
-	for _, e := range entries {
-		g.join(cmp.Or(e.Version, e.ID), e.ID)
-		for _, environment := range r.entries[e.ID].Environments {
-			for _, stack := range r.visible(environment) {
-				g.join(stack.String(), e.ID)
-				known = append(known, e.ID)
+
+	var current []*entry
+	for _, e := range r.entries {
+		joinCopies(g, e)
+		if r.isCurrent(e, present) {
+			current = append(current, e)
+			for _, stack := range stacksOf(e) {
+				g.join(member{stack: stack}, member{rollout: e.ID})
 			}
 		}
 	}
 
 	var apps []*app
-	byRoot := map[string]*app{}
-	for _, id := range known {
-		if root := g.root(id); byRoot[root] == nil {
+	byRoot := map[member]*app{}
+	appOf := func(m member) *app {
+		root := g.root(m)
+		if byRoot[root] == nil {
 			byRoot[root] = &app{}
 			apps = append(apps, byRoot[root])
 		}
+		return byRoot[root]
+	}
+	for _, s := range r.Stacks {
+		a := appOf(member{stack: s.StackRef})
+		a.stacks = append(a.stacks, s)
+	}
+	for _, e := range current {
+		appOf(member{rollout: e.ID})
 	}
 
-	for _, d := range r.Versions {
-		a := byRoot[g.root(d.Version)]
-		a.deployed = append(a.deployed, d)
-	}
-	for _, e := range entries {
-		if a := byRoot[g.root(e.ID)]; a != nil {
-			a.entries = append(a.entries, r.entries[e.ID].Entry)
+	for _, e := range r.entries {
+		// An entry without stacks, as release 0.10.0 wrote it, belongs to the app that has its version.
+		candidates := []member{{rollout: e.ID}, {rollout: e.Version}}
+		for _, stack := range stacksOf(e) {
+			candidates = append(candidates, member{stack: stack})
+		}
+		if i := slices.IndexFunc(candidates, func(m member) bool { return byRoot[g.root(m)] != nil }); i >= 0 {
+			a := appOf(candidates[i])
+			a.entries = append(a.entries, e)
 		}
 	}
 	return apps
 }
 
-// environments returns the columns of an app, with the stacks that the caller may see. Those of its newest flow come first.
-func (r *reader) environments(a *app) []eventlog.Environment {
-	var list []eventlog.Environment
-	add := func(name string, stacks []addrs.StackRef) {
-		i := slices.IndexFunc(list, func(e eventlog.Environment) bool { return e.Name == name })
-		if i < 0 {
-			i = len(list)
-			list = append(list, eventlog.Environment{Name: name})
-		}
-		list[i].Stacks = append(list[i].Stacks, stacks...)
+// joinSources joins a stack with its assembly and its version.
+func (r *reader) joinSources(g groups, s deployed.Stack) {
+	stack := member{stack: s.StackRef}
+	if s.Record != nil {
+		g.join(stack, member{stack: s.Record.App})
+	}
+	if has := s.Has(); has != nil {
+		g.join(stack, member{rollout: has.Version})
 	}
 
-	newest := true
-	for _, f := range slices.Backward(a.rollouts) {
-		if isRevert(f.Entry) || (!newest && f.summary.Over()) {
-			continue
-		}
-		newest = false
-
-		for _, e := range f.Environments {
-			if stacks := r.visible(e); len(stacks) > 0 {
-				add(e.Name, stacks)
-			}
-		}
-		if f.Environments == nil {
-			for _, step := range f.steps() {
-				for _, name := range environmentsOf(step.Environment) {
-					add(name, nil)
-				}
-			}
+	if record := r.Versions[s.StackRef]; record != nil {
+		for _, v := range record.All() {
+			g.join(stack, member{rollout: v.ID})
 		}
 	}
-
-	for _, d := range a.deployed {
-		add(d.Environment, stacksOf(d))
-	}
-	return list
 }
 
-// environmentsOf splits the environments of an element of eventlog.Event.Steps.
-func environmentsOf(joined string) []string {
-	if joined == "" {
-		return nil
+// joinCopies joins the stacks of one name in a rollout's environments. They stay one app if later flows have only one of the environments.
+func joinCopies(g groups, e *entry) {
+	first := map[string]addrs.StackRef{}
+	for _, stack := range stacksOf(e) {
+		g.join(member{stack: stack}, member{stack: first[stack.Name]})
+		first[stack.Name] = stack
 	}
-	return strings.Split(joined, ", ")
+}
+
+// isCurrent reports whether a rollout says which stacks belong together. It does while it is open, or is the newest one of a stack that is
+// deployed, or of all its stacks.
+func (r *reader) isCurrent(e *entry, present map[addrs.StackRef]bool) bool {
+	stacks := stacksOf(e)
+	ofAll := len(stacks) > 0
+	for _, stack := range stacks {
+		newest := r.newest[stack].rollout == e
+		if r.open[e.ID] || (newest && present[stack]) {
+			return true
+		}
+		ofAll = ofAll && newest
+	}
+	return ofAll
+}
+
+// stacksOf returns a rollout's stacks that the caller may see.
+func stacksOf(e *entry) (stacks []addrs.StackRef) {
+	for _, environment := range e.visible {
+		stacks = append(stacks, environment.Stacks...)
+	}
+	return stacks
 }

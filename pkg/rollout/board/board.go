@@ -1,14 +1,20 @@
 // Package board works out where each app is on its way to production. `slipway rollout list` and the console print the result.
 //
-// Rollouts that share a stack are one app. The board is built from the index of rollouts, the deployed versions, and the events of each
-// app's open and newest rollouts. Of those reads, only the index grows with the number of finished rollouts.
+// What a stack runs comes from its record in package deployed, whether a rollout or a plain deploy has written that. Rollouts add the
+// columns and the further lines of a cell. The board reads their index, and the events of each app's open and newest ones. Of those reads,
+// only the index grows with the number of finished rollouts. It reads no state.
+//
+// apps.go groups the stacks into rows, and columns.go into columns. running.go says what a cell runs, and activity.go what a rollout does
+// there. tables.go puts them together.
 package board
 
 import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 )
 
 // Board has the apps and the freezes that a caller may see. Its lists are never nil.
@@ -37,7 +43,7 @@ func (b Board) HoldsBack(id string) bool {
 
 // Table has the apps with the same environments, sorted by their stacks' names.
 type Table struct {
-	// Environments are in the order of the apps' newest flows.
+	// Environments are in the order of the apps' flows. Those that no flow has follow in alphabetical order.
 	Environments []string `json:"environments"`
 	Apps         []App    `json:"apps"`
 }
@@ -46,88 +52,75 @@ type Table struct {
 type App struct {
 	// Stacks are the sorted names of the app's stacks in all environments.
 	Stacks []string `json:"stacks"`
+	// Place has the accounts and regions of the stacks. It is set only if another row has the same names.
+	Place string `json:"place,omitempty"`
 	// Cells has one element for each of the table's environments.
 	Cells []Cell `json:"cells"`
 }
 
 // Cell is an app in one environment.
 type Cell struct {
-	// Running has the versions that the stacks are at. It is empty if nothing is deployed, and has several elements if the stacks differ.
+	// Running has what the stacks run, the newest first. It is empty if nothing is deployed, and has several elements if the stacks differ.
 	Running []Running `json:"running"`
-	// Activity tells of newer versions and of reverts, the oldest rollout first.
+	// Activity tells of newer versions, of failures and of reverts, the oldest first.
 	Activity []Activity `json:"activity"`
 	// Frozen is true if a freeze of one of the stacks is in force.
 	Frozen bool `json:"frozen,omitempty"`
 }
 
-// Running is a version that some stacks of a cell are at.
-type Running struct {
-	// Version is the ID of the rollout that supplied the assembly.
-	Version string `json:"version"`
-	Commit  string `json:"commit,omitempty"`
-	Subject string `json:"subject,omitempty"`
-	// Since is zero if the version's deploy has not succeeded.
-	Since time.Time `json:"since,omitzero"`
-	// Status is that of versions.Deployed.
-	Status string   `json:"status"`
-	Stacks []string `json:"stacks"`
-}
-
-// Note returns the words for a status other than DEPLOYED, or "".
-func (r Running) Note() string {
-	switch r.Status {
-	case versions.StatusIncomplete:
-		return "incomplete"
-	case versions.StatusUnhealthy:
-		return "unhealthy"
-	case versions.StatusChanged:
-		return "changed outside a rollout"
-	}
-	return ""
-}
-
-// State says what a rollout does in an environment, or how it has ended there.
-type State string
-
-// The values of Activity.State.
-const (
-	Deploying     State = "deploying"
-	Baking        State = "baking"
-	Waiting       State = "waiting"
-	NeedsApproval State = "needsApproval"
-	Paused        State = "paused"
-	Reverting     State = "reverting"
-	Reverted      State = "reverted"
-	Failed        State = "failed"
-	Refused       State = "refused"
-	Rejected      State = "rejected"
-	Cancelled     State = "cancelled"
-)
-
-// Activity is what a rollout does in an environment, or how it has ended there.
-type Activity struct {
-	Rollout string `json:"rollout"`
-	// Version, Commit and Subject describe the version that Text is about. They are empty for the rollout of `slipway rollout revert`.
+// Origin is what a line of a cell is about, and where it links to.
+type Origin struct {
+	// Name is the short commit, or else the version, or else the end of the run's ID. If two versions in a row have one commit, it also has
+	// the end of the version. It is empty for the activity of `slipway rollout revert`.
+	Name string `json:"name,omitempty"`
+	// Rollout is the ID of the rollout that the line links to. Run is that of the deployment, and is set only for a plain deploy.
+	Rollout string `json:"rollout,omitempty"`
+	Run     string `json:"run,omitempty"`
+	// Version is the ID of the rollout that has supplied the assembly. It is empty for a plain deploy.
 	Version string `json:"version,omitempty"`
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
-	State   State  `json:"state"`
-	// Text follows the commit, as in "waits for an approval" or "refused by a freeze".
+}
+
+// NotConfirmed is the mark of stacks without a record of their last successful deploy, as release 0.11.0 and cdkd leave them.
+const NotConfirmed deployed.Mark = "not confirmed"
+
+// Running is what some stacks of a cell run.
+type Running struct {
+	Origin
+	// Since is zero if no successful deploy is known.
+	Since time.Time `json:"since,omitzero"`
+	// Mark says why the stacks may run something else.
+	Mark   deployed.Mark `json:"mark,omitempty"`
+	Stacks []string      `json:"stacks"`
+}
+
+// Activity is what a rollout does in an environment, or how a rollout or a deploy has ended there.
+type Activity struct {
+	Origin
+	Standing standing.Standing `json:"standing"`
+	// Text follows the name, as in "waits for an approval" or "was refused by a freeze".
 	Text string `json:"text"`
 	// Frozen is true if a freeze would now refuse the step that waits or has failed.
 	Frozen bool `json:"frozen,omitempty"`
-	// Next is the command that lets the rollout continue, such as "slipway runs approve ID". It is empty if a freeze would refuse it.
+	// Next is the command that lets the rollout continue, such as "slipway runs approve ID". It is empty if that would be in vain.
 	Next string `json:"next,omitempty"`
+	// Approval is the request that Next approves.
+	Approval *standing.Pending `json:"approval,omitempty"`
 }
 
-// Freeze is what a caller may know of a freeze. It has neither the selectors nor the exceptions.
+// withhold takes back the advice to approve, and says why.
+func (a *Activity) withhold(why string) {
+	if a.Approval != nil {
+		a.Text += ", but " + why
+		a.Approval = nil
+		a.Next = ""
+	}
+}
+
+// Freeze is a freeze of some stacks on the board.
 type Freeze struct {
-	Reason string `json:"reason"`
-	// From is zero if the freeze has been in force since it was stored.
-	From  time.Time `json:"from,omitzero"`
-	Until time.Time `json:"until"`
-	// Current is false for a coming freeze.
-	Current bool `json:"current"`
+	freeze.Notice
 	// Stacks and Environments are the sorted names of the frozen stacks on the board, and of their environments.
 	Stacks       []string `json:"stacks"`
 	Environments []string `json:"environments"`

@@ -2,6 +2,7 @@ package board
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -27,7 +29,7 @@ var steps = []rollout.Data{
 // addRollout stores a rollout of the given stacks, with the events that follow its start.
 func addRollout(t *testing.T, log eventlog.Log, id string, stacks []string, events ...eventlog.Event) {
 	t.Helper()
-	started := eventlog.Event{Type: eventlog.Started, Sequence: id, Version: id, Steps: steps}
+	started := eventlog.Event{Type: eventlog.Started, Sequence: id, Version: id, Commit: "c" + id, Steps: steps}
 	for _, name := range []string{"development", "production"} {
 		e := eventlog.Environment{Name: name}
 		for _, stack := range stacks {
@@ -45,6 +47,70 @@ func addRollout(t *testing.T, log eventlog.Log, id string, stacks []string, even
 		t.Fatal(err)
 	}
 }
+
+// read builds the board of a source, whose log may be unset.
+func read(t *testing.T, src Source) Board {
+	t.Helper()
+	if src.Log.Store == nil {
+		src.Log.Store = &memory.RunLog{}
+	}
+	src.Now = now
+
+	var err error
+	if src.Index, err = src.Log.Index(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	b, err := Read(t.Context(), src)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+// wantCells checks a board, with one line for each cell.
+func wantCells(t *testing.T, b Board, want ...string) {
+	t.Helper()
+	var lines []string
+	for _, table := range b.Tables {
+		for _, app := range table.Apps {
+			for i, cell := range app.Cells {
+				words := []string{fmt.Sprint(app.Stacks), app.Place, table.Environments[i] + ":"}
+				for _, v := range cell.Running {
+					words = append(words, v.Name, string(v.Mark))
+				}
+				for _, a := range cell.Activity {
+					words = append(words, "|", a.Name, a.Text, a.Next)
+				}
+				lines = append(lines, strings.Join(strings.Fields(strings.Join(words, " ")), " "))
+			}
+		}
+	}
+
+	if got := strings.Join(lines, "\n"); got != strings.Join(want, "\n") {
+		t.Errorf("the board is\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+	}
+}
+
+// stack returns a stack whose record describes its state.
+func stack(account, name string, record deployed.Record) deployed.Stack {
+	record.StateETag = "etag"
+	return deployed.Describe(&record, observed(account, name))
+}
+
+func observed(account, name string) deployed.Observed {
+	return deployed.Observed{StateAddress: addrs.StateAddress{StackRef: addrs.StackRef{Account: account, Name: name}}, StateETag: "etag"}
+}
+
+func byRollout(id string) *deployed.Source {
+	return &deployed.Source{Commit: "c" + id, Run: "run" + id, Rollout: id, Version: id, Time: now.Add(-time.Minute)}
+}
+
+// byDeploy returns the source of a plain deploy, which has ended some time after the test's rollouts.
+func byDeploy(commit string, after time.Duration) *deployed.Source {
+	return &deployed.Source{Commit: commit, Run: "run-of-" + commit, Time: now.Add(after)}
+}
+
+var succeeded = []eventlog.Event{{Type: rollout.RolloutSucceeded}, {Type: eventlog.Ended, Result: string(runlog.ResultSucceeded)}}
 
 func failedAt(step rollout.Data, reason string) []eventlog.Event {
 	step.Reason = reason
@@ -69,12 +135,8 @@ func TestAnActivityIsInTheEnvironmentOfItsStep(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			log := eventlog.Log{Store: &memory.RunLog{}}
 			addRollout(t, log, "1", []string{"web"}, test.events...)
-			deployed := versions.Deployed{Environment: "development", Account: "development", Stacks: []string{"web"}, Version: "1"}
 
-			b, err := Read(t.Context(), Source{Log: log, Versions: []versions.Deployed{deployed}, Now: now})
-			if err != nil {
-				t.Fatal(err)
-			}
+			b := read(t, Source{Log: log, Stacks: []deployed.Stack{stack("development", "web", deployed.Record{Has: byRollout("1")})}})
 
 			texts := make([][]string, 2)
 			for i, cell := range b.Tables[0].Apps[0].Cells {
@@ -104,10 +166,7 @@ func TestRolloutsThatShareAStackAreOneApp(t *testing.T) {
 		"one environment": {func(s addrs.StackRef) bool { return s.Account == "development" }, "[development][data shop][other]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b, err := Read(t.Context(), Source{Viewer: Viewer{Covers: test.covers}, Log: log, Now: now})
-			if err != nil {
-				t.Fatal(err)
-			}
+			b := read(t, Source{Viewer: Viewer{Covers: test.covers}, Log: log})
 
 			got := fmt.Sprint(b.Tables[0].Environments)
 			for _, app := range b.Tables[0].Apps {
@@ -118,4 +177,175 @@ func TestRolloutsThatShareAStackAreOneApp(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestATeamThatOnlyDeploysHasABoard(t *testing.T) {
+	app := addrs.StackRef{Account: "1", Name: "Prod-Api"}
+	unnamed := &deployed.Source{Run: "20270104T120000000Z-0c898b11", Time: now}
+	b := read(t, Source{Stacks: []deployed.Stack{
+		stack("1", "Prod-Api", deployed.Record{App: app, Stage: "Prod", Has: byDeploy("aaa", 0), Partly: byDeploy("bbb", 1)}),
+		stack("2", "Dev-Api", deployed.Record{App: app, Stage: "Dev", Has: byDeploy("bbb", 0)}),
+		stack("2", "Shared", deployed.Record{App: app, Has: unnamed}),
+		stack("1", "Tool", deployed.Record{Has: byDeploy("0123456789abcdef-dirty", 0)}),
+		deployed.Describe(nil, observed("2", "Tool")),
+	}})
+
+	wantCells(t, b,
+		"[Dev-Api Prod-Api Shared] default: run …898b11",
+		"[Dev-Api Prod-Api Shared] Dev: bbb",
+		"[Dev-Api Prod-Api Shared] Prod: aaa incomplete | bbb is deployed in part",
+		"[Tool] 1 default: 01234567-dirty",
+		"[Tool] 2 default: unknown not confirmed")
+}
+
+func TestWhatACellSaysAfterItsRolloutHasFailed(t *testing.T) {
+	revert := &deployed.Source{Commit: "c1", Rollout: "4", Version: "1", Time: now.Add(time.Hour)}
+	for name, test := range map[string]struct {
+		record deployed.Record
+		want   string
+	}{
+		"the version still runs":          {deployed.Record{Has: byRollout("2")}, "c2 | c2 has failed"},
+		"a hotfix has followed":           {deployed.Record{Has: byDeploy("fix", time.Hour)}, "fix"},
+		"a revert has followed":           {deployed.Record{Has: revert, Reverted: byRollout("2")}, "c1 | c2 was reverted"},
+		"a hotfix was reverted":           {deployed.Record{Has: revert, Reverted: byDeploy("fix", time.Minute)}, "c1 | fix was reverted"},
+		"the revert has kept the version": {deployed.Record{Has: revert, Reverted: byRollout("1")}, "c1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := eventlog.Log{Store: &memory.RunLog{}}
+			addRollout(t, log, "1", []string{"web"}, succeeded...)
+			addRollout(t, log, "2", []string{"web"}, failedAt(steps[3], "com.slipway.reason.alarm_fired")...)
+			addRollout(t, log, "3", []string{"web"}, failedAt(steps[0], "com.slipway.reason.cancelled")...)
+
+			b := read(t, Source{Log: log, Stacks: []deployed.Stack{stack("production", "web", test.record)}})
+
+			wantCells(t, b, "[web] development: | c3 was cancelled", "[web] production: "+test.want)
+		})
+	}
+}
+
+func TestALaterDeployHidesTheLineOfAnEndedRollout(t *testing.T) {
+	for after, want := range map[time.Duration]string{-time.Hour: "fix | c1 was rejected", time.Hour: "fix"} {
+		log := eventlog.Log{Store: &memory.RunLog{}}
+		addRollout(t, log, "1", []string{"web"}, failedAt(steps[2], "com.gitlab.cd.reason.approval_denied")...)
+
+		b := read(t, Source{Log: log, Stacks: []deployed.Stack{stack("production", "web", deployed.Record{Has: byDeploy("fix", after)})}})
+
+		wantCells(t, b, "[web] development:", "[web] production: "+want)
+	}
+}
+
+func TestAStackWithoutARecordHasItsNewestCompleteVersionUnconfirmed(t *testing.T) {
+	web := deployed.Describe(nil, observed("1", "web"))
+	in := spec.Target{Environment: "production"}
+	record := &versions.Record{Reverting: true, Versions: []versions.Version{
+		{ID: "2", Commit: "c2", Target: in}, {ID: "1", Commit: "c1", Target: in, DeployedAt: now},
+	}}
+
+	b := read(t, Source{Stacks: []deployed.Stack{web}, Versions: map[addrs.StackRef]*versions.Record{web.StackRef: record}})
+
+	wantCells(t, b, "[web] production: c1 not confirmed")
+}
+
+func TestTwoVersionsOfOneCommitDiffer(t *testing.T) {
+	app := addrs.StackRef{Name: "web"}
+	in := func(environment, version string) deployed.Stack {
+		has := &deployed.Source{Commit: "abc", Rollout: version, Version: version}
+		return stack(environment, "web", deployed.Record{App: app, Environment: environment, Has: has})
+	}
+
+	b := read(t, Source{Stacks: []deployed.Stack{in("eu", "270104000000111111"), in("us", "270104000000222222")}})
+
+	wantCells(t, b, "[web] eu: abc (…111111)", "[web] us: abc (…222222)")
+}
+
+func TestAppsThatHaveSharedAStackPart(t *testing.T) {
+	log := eventlog.Log{Store: &memory.RunLog{}}
+	addRollout(t, log, "1", []string{"blog", "data"}, succeeded...)
+	addRollout(t, log, "2", []string{"shop", "data"}, succeeded...)
+	addRollout(t, log, "3", []string{"blog"}, succeeded...)
+	in := func(name, first, version string) deployed.Stack {
+		return stack("production", name, deployed.Record{App: addrs.StackRef{Account: "production", Name: first}, Has: byRollout(version)})
+	}
+
+	b := read(t, Source{Log: log, Stacks: []deployed.Stack{in("blog", "blog", "3"), in("data", "shop", "2"), in("shop", "shop", "2")}})
+
+	wantCells(t, b, "[blog] development:", "[blog] production: c3", "[data shop] development:", "[data shop] production: c2")
+}
+
+func TestANewerFlowOrdersOnlyItsOwnEnvironments(t *testing.T) {
+	for flows, want := range map[string]string{
+		"test prod; prod":               "test prod",
+		"prod; test prod":               "test prod",
+		"test; prod; test":              "test prod",
+		"test prod; test stage prod":    "test stage prod",
+		"test eu us; us eu":             "test us eu",
+		"test prod; test prod far; far": "test prod far",
+	} {
+		var order []string
+		for flow := range strings.SplitSeq(flows, ";") {
+			order = mergeOrder(order, strings.Fields(flow))
+		}
+
+		if got := strings.Join(order, " "); got != want {
+			t.Errorf("after the flows %q the columns are %q, want %q", flows, got, want)
+		}
+	}
+}
+
+func TestACheckBelongsToTheDeployThatItChecks(t *testing.T) {
+	const probe = rollout.StacksSteps + "probe"
+	staging := rollout.Data{StepType: spec.DeployType, Environment: "staging"}
+	production := rollout.Data{StepType: spec.DeployType, Environment: "production"}
+	inStage := func(stage string, step rollout.Data) rollout.Data {
+		step.Stage = stage
+		return step
+	}
+	check := rollout.Data{StepType: probe}
+
+	for name, test := range map[string]struct {
+		flow []rollout.Data
+		want string
+	}{
+		"without stages":          {[]rollout.Data{staging, check, production}, "staging"},
+		"in a stage of its own":   {[]rollout.Data{staging, inStage("verify", check), production}, "staging"},
+		"before the first":        {[]rollout.Data{check, staging, production}, "staging"},
+		"after an approval":       {[]rollout.Data{staging, {StepType: spec.ApprovalType}, check, production}, "production"},
+		"in the next one's stage": {[]rollout.Data{staging, inStage("prod", check), inStage("prod", production)}, "production"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var at rollout.Data
+			for i := range test.flow {
+				test.flow[i].Position = []int{i}
+				if test.flow[i].StepType == probe {
+					at = test.flow[i]
+				}
+			}
+
+			got := followed{events: []eventlog.Event{{Steps: test.flow}}}.environmentsAt(at)
+
+			if fmt.Sprint(got) != "["+test.want+"]" {
+				t.Errorf("the check stands under %v, want %s", got, test.want)
+			}
+		})
+	}
+}
+
+func TestTheApprovalOfOneStacksRunIsOnTheBoard(t *testing.T) {
+	store := &memory.RunLog{}
+	log := eventlog.Log{Store: store}
+	addRollout(t, log, "1", []string{"web"},
+		eventlog.Event{Type: rollout.StepStarted, Data: steps[3]}, eventlog.Event{Type: eventlog.RunStarted, Data: steps[3], Run: "deployment"})
+	for _, h := range []runlog.Header{
+		{RunID: "deployment", Root: "deployment", Kind: runlog.KindDeployment, Status: runlog.StatusOpen},
+		{RunID: "stack", Root: "deployment", Kind: runlog.KindStack, Status: runlog.StatusNew, Waiting: &runlog.Waiting{For: runlog.ForApproval}},
+	} {
+		if _, err := store.CreateRun(t.Context(), h); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := store.PutOp(t.Context(), "deployment", runlog.StatusOpen, runlog.Op{OpID: "web", ChildRun: "stack"}); err != nil {
+		t.Fatal(err)
+	}
+
+	wantCells(t, read(t, Source{Log: log}), "[web] development:", "[web] production: | c1 waits for an approval slipway runs approve stack")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 )
 
 // appsAtOnce limits for how many apps the events are read concurrently.
@@ -37,8 +38,12 @@ func (v Viewer) Sees(stack addrs.StackRef) bool { return v.Covers == nil || v.Co
 type Source struct {
 	Viewer
 	Log eventlog.Log
-	// Versions are the deployed versions of the stacks that the caller may see.
-	Versions []versions.Deployed
+	// Index has the entries of all rollouts, newest first.
+	Index []eventlog.Entry
+	// Stacks are the stacks that the caller may see, without those of previews.
+	Stacks []deployed.Stack
+	// Versions has the version records of those stacks of which no successful deploy is recorded.
+	Versions map[addrs.StackRef]*versions.Record
 	// Open has the specs of the rollouts that have not ended.
 	Open []*spec.Order
 	// RetryTime is how long after its end a rollout can be retried.
@@ -48,13 +53,9 @@ type Source struct {
 
 // Read builds the board. It reads no index of the table of runs, which the rollout function may not query.
 func Read(ctx context.Context, src Source) (Board, error) {
-	entries, err := src.Log.Index(ctx)
-	if err != nil {
-		return Board{}, fmt.Errorf("listing the rollouts: %w", err)
-	}
+	r := newReader(src)
+	apps := r.apps()
 
-	r := newReader(src, entries)
-	apps := r.apps(entries)
 	var reading errgroup.Group
 	reading.SetLimit(appsAtOnce)
 	for _, a := range apps {
@@ -69,53 +70,101 @@ func Read(ctx context.Context, src Source) (Board, error) {
 // reader builds one board.
 type reader struct {
 	Source
-	open map[string]*spec.Order
-	// entries has the index's entries by their rollouts' IDs.
-	entries map[string]indexed
+	open map[string]bool
+	// entries has the index's entries, newest first, and byID finds them.
+	entries []*entry
+	byID    map[string]*entry
+	// newest has the newest rollout of each stack, other than a revert.
+	newest map[addrs.StackRef]placed
 }
 
-// indexed is an entry of the index. A newer rollout has a greater rank, and the lowest is 1.
-type indexed struct {
+// entry is an entry of the index.
+type entry struct {
 	eventlog.Entry
+	// rank is greater for a newer rollout. The lowest is 1.
 	rank int
+	// visible has the environments with the stacks that the caller may see.
+	visible []eventlog.Environment
 }
 
-func newReader(src Source, entries []eventlog.Entry) *reader {
-	r := &reader{Source: src, open: map[string]*spec.Order{}, entries: map[string]indexed{}}
-	for _, o := range src.Open {
-		r.open[o.ID] = o
+// isRevert reports whether `slipway rollout revert` has started a rollout. Any other rollout with stacks has a version.
+func (e *entry) isRevert() bool { return e.Version == "" }
+
+// placed is a stack's environment in a rollout.
+type placed struct {
+	rollout     *entry
+	environment string
+}
+
+func newReader(src Source) *reader {
+	r := &reader{Source: src, open: map[string]bool{}, byID: map[string]*entry{}, newest: map[addrs.StackRef]placed{}}
+	for i, indexed := range src.Index {
+		e := &entry{Entry: indexed, rank: len(src.Index) - i}
+		r.entries = append(r.entries, e)
+		r.byID[e.ID] = e
 	}
-	for i, e := range entries {
-		if o := r.open[e.ID]; o != nil && e.Environments == nil { // Release 0.10.0 or an earlier one has written the entry.
+
+	for _, o := range src.Open {
+		r.open[o.ID] = true
+		if e := r.byID[o.ID]; e != nil && e.Environments == nil { // Release 0.10.0 or an earlier one has written the entry.
 			e.Environments = eventlog.Environments(o)
 			if o.Revert == nil {
 				e.Version = o.Version()
 			}
 		}
-		r.entries[e.ID] = indexed{Entry: e, rank: len(entries) - i}
+	}
+
+	sees := map[addrs.StackRef]bool{}
+	hidden := func(stack addrs.StackRef) bool {
+		if _, known := sees[stack]; !known {
+			sees[stack] = r.Sees(stack)
+		}
+		return !sees[stack]
+	}
+	for _, e := range r.entries {
+		for _, environment := range e.Environments {
+			environment.Stacks = slices.DeleteFunc(slices.Clone(environment.Stacks), hidden)
+			if len(environment.Stacks) > 0 {
+				e.visible = append(e.visible, environment)
+			}
+			for _, stack := range environment.Stacks {
+				if _, has := r.newest[stack]; !has && !e.isRevert() {
+					r.newest[stack] = placed{e, environment.Name}
+				}
+			}
+		}
 	}
 	return r
 }
 
-// followed is a rollout whose events have been read.
-type followed struct {
-	eventlog.Entry
-	summary eventlog.Summary
-	events  []eventlog.Event
-	// runs has the runs of the current step or revert. For is empty if a run does not wait.
-	runs []eventlog.RunWait
+// rank is greater for a newer rollout. It is 0 for one that the index does not have.
+func (r *reader) rank(id string) int {
+	if e := r.byID[id]; e != nil {
+		return e.rank
+	}
+	return 0
 }
 
-// isRevert reports whether `slipway rollout revert` has started a rollout. Any other rollout with stacks has a version.
-func isRevert(e eventlog.Entry) bool { return e.Version == "" }
+// followed is a rollout whose events have been read.
+type followed struct {
+	*entry
+	summary eventlog.Summary
+	// events has only the first and the last one if the rollout has succeeded.
+	events []eventlog.Event
+	// runs has the runs of the current step or revert.
+	runs []currentRun
+	// outdated is true if a newer version's rollout has ended too. This one then matters only where it has deployed what runs.
+	outdated bool
+}
 
-// readRollouts reads an app's open rollouts, its newest version's rollout that has ended, and the newest revert since that one.
+// readRollouts reads an app's open rollouts, its newest version's rollout that has ended, and the newest revert since that one. It also
+// reads the rollouts that have deployed what runs, because their stage may have failed afterwards.
 func (r *reader) readRollouts(ctx context.Context, a *app) error {
 	hasEnded := false
 	hasRevert := false
 	for _, e := range a.entries {
-		outdated := hasEnded || (hasRevert && isRevert(e))
-		if outdated && r.open[e.ID] == nil {
+		outdated := (hasEnded || (hasRevert && e.isRevert())) && !hasDeployed(e.ID, a.stacks)
+		if outdated && !r.open[e.ID] {
 			continue
 		}
 
@@ -124,25 +173,26 @@ func (r *reader) readRollouts(ctx context.Context, a *app) error {
 			return fmt.Errorf("reading rollout %s: %w", e.ID, err)
 		}
 		if len(f.events) == 0 { // Its events are not visible yet, or they have expired, and so have those of the older rollouts.
-			hasEnded = hasEnded || r.open[e.ID] == nil
+			hasEnded = hasEnded || !r.open[e.ID]
 			continue
 		}
 		if outdated && f.summary.Over() { // It stays among the open ones until its events are delivered.
 			continue
 		}
 
+		f.outdated = hasEnded && f.summary.Over()
 		a.rollouts = slices.Insert(a.rollouts, 0, f)
 		if f.summary.Over() {
 			hasRevert = true
-			hasEnded = !isRevert(e)
+			hasEnded = hasEnded || !e.isRevert()
 		}
 	}
 	return nil
 }
 
-func (r *reader) follow(ctx context.Context, e eventlog.Entry) (f followed, err error) {
-	f.Entry = e
-	if f.events, err = r.Log.Events(ctx, e.ID, 0); err != nil {
+func (r *reader) follow(ctx context.Context, e *entry) (f followed, err error) {
+	f.entry = e
+	if f.events, err = r.Log.EventsOrEnds(ctx, e.ID); err != nil {
 		return f, err
 	}
 	f.summary.Add(f.events...)
@@ -156,6 +206,6 @@ func (r *reader) follow(ctx context.Context, e eventlog.Entry) (f followed, err 
 			return f, err
 		}
 	}
-	f.runs, err = r.Log.CurrentRuns(ctx, f.events)
+	f.runs, err = r.currentRuns(ctx, f.events)
 	return f, err
 }

@@ -64,19 +64,51 @@ func entryOf(run, id string, v any) (runlog.Event, error) {
 // order, so it stops at the first gap in the event numbers.
 func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) {
 	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(known))
-	var out []Event
+	if err != nil {
+		return nil, err
+	}
+	return decodeAfter(id, known, entries)
+}
+
+// EventsOrEnds returns all events of a rollout, or only the first and the last one if it has succeeded. Most rollouts have, and decoding
+// their events would take most of the time of a reader that looks for trouble.
+func (l Log) EventsOrEnds(ctx context.Context, id string) ([]Event, error) {
+	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(0))
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+
+	last, err := decode(id, entries[len(entries)-1])
+	if err != nil {
+		return nil, err
+	}
+	if last.Type != Ended || last.Result != string(runlog.ResultSucceeded) || last.Number != len(entries) {
+		return decodeAfter(id, 0, entries)
+	}
+
+	first, err := decode(id, entries[0])
+	return []Event{first, last}, err
+}
+
+// decodeAfter decodes the entries that follow the first "known" events, up to the first gap.
+func decodeAfter(id string, known int, entries []runlog.Event) (events []Event, _ error) {
 	for i, entry := range entries {
-		var e Event
-		if err := spec.Documents.Decode("an event of rollout "+id, []byte(entry.Message), &e); err != nil {
+		e, err := decode(id, entry)
+		if err != nil {
 			return nil, err
 		}
 		if e.Number != known+i+1 {
 			break
 		}
-		e.fillInCode()
-		out = append(out, e)
+		events = append(events, e)
 	}
-	return out, err
+	return events, nil
+}
+
+func decode(id string, entry runlog.Event) (e Event, _ error) {
+	err := spec.Documents.Decode("an event of rollout "+id, []byte(entry.Message), &e)
+	e.fillInCode()
+	return e, err
 }
 
 // IDs lists the rollouts, newest first.

@@ -57,7 +57,7 @@ func (w RunWait) Sentence() string {
 // RunWait returns what the runs of a rollout's current step or revert wait for, or nil if none waits. An approval comes first, because
 // somebody has to act. A rollout has no turn while its runs execute, so its own events don't have these waits.
 func (l Log) RunWait(ctx context.Context, events []Event) (found *RunWait, _ error) {
-	for _, e := range currentRuns(events) {
+	for _, e := range CurrentRuns(events) {
 		h, err := l.waitingRun(ctx, e.Run)
 		if err != nil {
 			return nil, fmt.Errorf("reading what run %s waits for: %w", e.Run, err)
@@ -69,33 +69,17 @@ func (l Log) RunWait(ctx context.Context, events []Event) (found *RunWait, _ err
 	return found, nil
 }
 
-// CurrentRuns returns the runs of a rollout's current step or revert that exist, the newest first. For is empty if a run does not wait.
-// Unlike RunWait, it reads only the header of each deployment, and so misses the wait of a single stack.
-func (l Log) CurrentRuns(ctx context.Context, events []Event) (runs []RunWait, _ error) {
-	for _, e := range currentRuns(events) {
-		h, err := l.Store.Header(ctx, e.Run)
-		if errors.Is(err, runlog.ErrNotFound) { // The event precedes the run.
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("reading run %s: %w", e.Run, err)
-		}
-		runs = append(runs, runWaitOf(e, h))
-	}
-	return runs, nil
-}
-
 // OpenOperations returns the open operations of the runs of a rollout's current step or revert. It leaves out a run that can't be read.
 func (l Log) OpenOperations(ctx context.Context, events []Event) (open []waits.Wait) {
-	for _, e := range currentRuns(events) {
+	for _, e := range CurrentRuns(events) {
 		more, _ := waits.Of(ctx, l.Store, e.Run)
 		open = append(open, more...)
 	}
 	return open
 }
 
-// currentRuns returns the events that have started the runs of the current step or revert, the newest first.
-func currentRuns(events []Event) (started []Event) {
+// CurrentRuns returns the events that have started the runs of the current step or revert, the newest first.
+func CurrentRuns(events []Event) (started []Event) {
 	for _, e := range slices.Backward(events) {
 		if slices.Contains([]string{Ended, rollout.StepStarted, rollout.StepFailed}, e.Type) {
 			break
