@@ -7,7 +7,7 @@
 //   - home.go lists the stacks, and stack.go serves the page of one. Both join what package stackview reads of the bucket (view.go) with
 //     the headers of runs (activity.go), into a row for each stack (row.go, drift.go).
 //   - runs.go lists the runs. run.go and runtabs.go serve the page of one, and approval.go its approval.
-//   - rollouts.go serves rollouts and the board, and plans.go orders the changes of a plan by their risk.
+//   - rollouts.go serves rollouts, board.go the board, and plans.go orders the changes of a plan by their risk.
 //   - guard.go authenticates requests.
 package console
 
@@ -58,17 +58,18 @@ type Options struct {
 // Server serves Slipway's web console. It gets its data from one backend: simulated AWS, the user's AWS account, or a control plane. It is
 // safe for concurrent use.
 type Server struct {
-	options  Options
-	plane    plane.Plane
-	can      plane.Capabilities
-	keys     *keys
-	routes   *http.ServeMux
-	runs     lruCache[watchedRun]
-	rollouts lruCache[watchedRollout]
-	stacks   lruCache[watchedStack]
-	home     home
-	accounts stackstate.AccountCache
-	commits  commits
+	options    Options
+	plane      plane.Plane
+	can        plane.Capabilities
+	keys       *keys
+	routes     *http.ServeMux
+	runs       lruCache[watchedRun]
+	rollouts   lruCache[watchedRollout]
+	stacks     lruCache[watchedStack]
+	home       home
+	accounts   stackstate.AccountCache
+	commits    commits
+	lastChange lastChange
 	// history is the run log, with the runs of --direct that a page has needed.
 	history *runchanges.History
 }
@@ -101,6 +102,7 @@ func New(p plane.Plane, o Options) *Server {
 		"POST /api/rollouts/{id}/decision": s.decide,
 		"POST /api/rollouts/{id}/cancel":   s.cancelRollout,
 		"GET /api/board":                   s.board,
+		"GET /api/board/progress":          s.boardProgress,
 	} {
 		s.routes.Handle(pattern, s.guarded(h))
 	}

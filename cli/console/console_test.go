@@ -70,6 +70,7 @@ var (
 	reads = []string{
 		"GET /api/stacks", "GET /api/stack", "GET /api/stack/template", "GET /api/stack/importers", "GET /api/runs/r/plan", "GET /api/runs/r/approval",
 		"GET /api/about", "GET /api/runs", "GET /api/runs/r", "GET /api/runs/r/diff", "GET /api/runs/r/state", "GET /api/rollouts", "GET /api/rollouts/1", "GET /api/rollouts/1/plans", "GET /api/board",
+		"GET /api/board/progress",
 	}
 	writes = []string{"POST /api/runs/r/cancel", "POST /api/rollouts/1/cancel", `POST /api/rollouts/1/decision {"reply":"a","result":"approve"}`, `POST /api/runs/r/decision {"verdict":"reject"}`}
 )

@@ -98,6 +98,9 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 			out.Problems = append(out.Problems, errorText(err))
 		}
 	}
+	if h.listing.Problem != "" {
+		out.Problems = append(out.Problems, h.listing.Problem)
+	}
 	out.Stacks, out.Runs = s.summarize(h)
 	out.Limited = h.limited
 	if !fresh {

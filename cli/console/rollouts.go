@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
@@ -17,8 +16,15 @@ const rolloutsListed = 50
 
 type watchedRollout struct {
 	eventlog.Listed
-	Reverts []eventlog.Revert `json:"reverts,omitempty"`
-	Events  []eventlog.Event  `json:"events"`
+	Reverts []revert         `json:"reverts,omitempty"`
+	Events  []eventlog.Event `json:"events"`
+}
+
+// revert is the result of a revert, with what the page says of it.
+type revert struct {
+	eventlog.Revert
+	Subject string `json:"subject"`
+	Commit  string `json:"commit,omitempty"`
 }
 
 // readRollout reads the new events of a rollout and returns everything that is known about it.
@@ -35,7 +41,9 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 	w.ID, w.Events = id, append(w.Events, events...)
 	w.Add(events...)
 	w.Listed = eventlog.ListedOf(w.Summary, w.Events)
-	w.Reverts = append(w.Reverts, eventlog.Reverts(events)...)
+	for _, r := range eventlog.Reverts(events) {
+		w.Reverts = append(w.Reverts, revert{Revert: r, Subject: r.Subject(), Commit: r.Commit})
+	}
 	current := *w
 	current.Expire(s.time())
 	current.RunWait, err = eventlog.Log{Store: s.plane.Log()}.RunWait(ctx, w.Events)
@@ -68,22 +76,6 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 	}
 	w.Events = w.Events[min(number(r, "events"), len(w.Events)):]
 	return w, err
-}
-
-// timedBoard is the board with the time at which it was read, in Unix milliseconds.
-type timedBoard struct {
-	board.Board
-	Now int64 `json:"now"`
-}
-
-// board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution, so the page
-// doesn't poll this endpoint.
-func (s *Server) board(ctx context.Context, _ *http.Request) (any, error) {
-	b, err := s.can.RolloutQueries.Board(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("reading the board: %w", err)
-	}
-	return timedBoard{Board: b, Now: s.now()}, nil
 }
 
 // decide approves or rejects the step of a rollout that the page displayed for approval. If the rollout has since asked for another

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -25,6 +26,9 @@ type row struct {
 	Modified int64  `json:"modified,omitempty"`
 	Drift    *drift `json:"drift,omitempty"`
 	Lock     *lock  `json:"lock,omitempty"`
+	// Has is the source of the last successful deploy, and Mark says why the stack may run something else.
+	Has  *deployed.Source `json:"has,omitempty"`
+	Mark deployed.Mark    `json:"mark,omitempty"`
 }
 
 // lock describes a stack's lock. The Run field is set if a Slipway run holds the lock.
@@ -63,6 +67,7 @@ func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) r
 			r.Status = "failed"
 		}
 	}
+	r.describe(e, last, listed)
 	if r.Status == "deployed" && e.ETag == "" && (last == nil || last.FinishedAt.Before(listed)) {
 		r.Status = "not deployed"
 	}
@@ -72,6 +77,20 @@ func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) r
 		}
 	}
 	return r
+}
+
+// describe sets what the stack runs. The row's lock and its last deploy, which may be nil, can be newer than the listing.
+func (r *row) describe(e stackview.Entry, last *runlog.Header, listed time.Time) {
+	now := deployed.Observed{StateETag: e.ETag, Locked: r.Lock != nil}
+	if last != nil && last.FinishedAt.After(listed) {
+		now.StateETag = cmp.Or(last.StateETag, e.ETag)
+	}
+
+	described := deployed.Describe(e.Record, now)
+	r.Has = described.Has()
+	if described.Record != nil {
+		r.Mark = described.Mark
+	}
 }
 
 func (a *activity) statusAfter(h runlog.Header) string {

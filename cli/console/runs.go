@@ -127,6 +127,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 	}
 	if a := root.Audit; a != nil {
 		out.Commit = a.Commit
+		out.Subject = a.Subject
 		out.Rollout = a.Rollout
 		out.Reviews = collections.Map(a.Reviews, reviewOf)
 		out.Requester = audit.Requester(a)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/consolelink"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -58,6 +59,8 @@ type stackPage struct {
 	// Older is true if the stack has older runs than those in History.
 	Older    bool     `json:"older,omitempty"`
 	Problems []string `json:"problems,omitempty"`
+	// Freezes are the stack's current and coming freezes.
+	Freezes []freeze.Notice `json:"freezes,omitempty"`
 }
 
 // driftedResource is a resource that differed in the last drift check.
@@ -245,6 +248,11 @@ func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 		details := *w.details
 		entry, details.Past, out.Details = details.Entry, nil, &details
 		out.Links = s.linksOf(details)
+		for _, read := range details.Freezes {
+			if notice, applies := read.At(s.time()); applies {
+				out.Freezes = append(out.Freezes, notice)
+			}
+		}
 		for _, past := range w.details.Past {
 			if _, known := w.headers[past.RunID]; known {
 				continue

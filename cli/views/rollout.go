@@ -273,12 +273,13 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 			if revert.LacksStacks {
 				verb = " has returned only in part to version "
 			}
-			s.Text("%s", texts.JoinNonEmpty(" ", revert.Environment+verb+revert.Version+".", revert.Note))
+			version := texts.JoinNonEmpty(", of commit ", revert.Version, shortCommit(revert.Commit))
+			s.Text("%s", texts.JoinNonEmpty(" ", revert.Subject()+verb+version+".", revert.Note))
 			continue
 		}
 		reverted = false
 		s.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Error, Code: "revert_failed", Summary: revert.Environment + " has not returned to version " + revert.Version, Detail: revert.Error,
+			Severity: diag.Error, Code: "revert_failed", Summary: revert.Subject() + " has not returned to version " + revert.Version, Detail: revert.Error,
 			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
 		}})
 	}

@@ -16,10 +16,13 @@ import (
 	"os"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/slipway-cdk/slipway/cli/console"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
@@ -27,10 +30,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
@@ -57,8 +59,10 @@ type instruction struct {
 	Request *spec.Review
 	// Board, if set, is returned by later queries for the board. Until then, the board is read from the store.
 	Board *board.Board
-	// Records are the version records to store. The current version of each gets the fingerprint of its stack's state.
-	Records []versions.Record
+	// Records say what stacks run. As in a summary, StateETag may name a key in the Objects field.
+	Records []deployed.Record
+	// Freezes, if set, are the freezes of the stand-in for a control plane.
+	Freezes *freeze.List
 	// Direct are the run summaries to store in the log of --direct.
 	Direct []runlog.Header
 }
@@ -95,7 +99,8 @@ func (inertRollouts) Cancel(context.Context, string, string) error        { retu
 // team responds to queries about stacks as a control plane does, for a caller whose rules cover the stacks with a prefix.
 type team struct {
 	plane.Queries
-	reader stackview.Reader
+	reader  stackview.Reader
+	freezes atomic.Pointer[freeze.List]
 }
 
 func newTeam(p plane.Plane, prefix string) *team {
@@ -109,7 +114,11 @@ func newTeam(p plane.Plane, prefix string) *team {
 }
 
 func (t *team) View(ctx context.Context, q stackview.Query) (stackview.Response, error) {
-	return t.reader.Read(ctx, q)
+	response, err := t.reader.Read(ctx, q)
+	if freezes := t.freezes.Load(); freezes != nil && response.Details != nil {
+		response.Details.Freezes = freezes.Notices(q.Stacks[0], time.Now())
+	}
+	return response, err
 }
 
 // Review responds with the request for approval that the test has put into the bucket. It records no decision.
@@ -160,9 +169,13 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 		}
 	}
 	for _, r := range o.Records {
+		r.StateETag = cmp.Or(etags[r.StateETag], r.StateETag)
 		if err := s.storeRecord(ctx, r); err != nil {
 			return err
 		}
+	}
+	if o.Freezes != nil {
+		s.team.freezes.Store(o.Freezes)
 	}
 	for _, h := range o.Direct {
 		if _, err := s.team.reader.DirectLog.CreateRun(ctx, h); err != nil {
@@ -184,26 +197,16 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 	return nil
 }
 
-// storeRecord writes a stack's version record as a rollout would have left it.
-func (s *standin) storeRecord(ctx context.Context, r versions.Record) error {
-	states := s.Plane.States()
-	files, err := stackstate.New(states, s.Plane.Log()).Find(ctx, r.Stack)
+// storeRecord writes the record of what a stack runs.
+func (s *standin) storeRecord(ctx context.Context, r deployed.Record) error {
+	body, err := format.Document{Member: "format", Newest: 1}.Encode(r)
 	if err != nil {
-		return err
-	}
-	current, _, _, err := files.LoadLenient(ctx)
-	if err != nil {
-		return err
-	}
-	if r.Versions[0].Fingerprint, err = state.Digest(current); err != nil {
 		return err
 	}
 
-	body, err := spec.Documents.Encode(r)
-	if err != nil {
-		return err
-	}
-	_, err = states.Objects.Put(ctx, layout.RolloutVersions.Key(r.Stack.Account, r.Stack.Region, r.Stack.Name), body, objectstore.Condition{})
+	states := s.Plane.States()
+	key := deployed.Store{States: stackstate.New(states, s.Plane.Log())}.Key(r.State.StackRef)
+	_, err = states.Objects.Put(ctx, key, body, objectstore.Condition{})
 	return err
 }
 

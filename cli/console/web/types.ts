@@ -215,7 +215,7 @@ export interface Rollout {
   approvalUntil?: string;
   runWait?: { runId: string; environment?: string; for: string; reason: string };
   version?: string;
-  reverts?: { environment: string; version: string; error?: string; note?: string }[];
+  reverts?: { subject: string; version: string; commit?: string; error?: string; note?: string }[];
   events: StoryEvent[];
 }
 
@@ -281,6 +281,7 @@ export interface BoardTable {
 
 export interface App {
   stacks: string[];
+  place?: string;
   cells: Cell[];
 }
 
@@ -290,24 +291,27 @@ export interface Cell {
   frozen?: boolean;
 }
 
-export interface Running {
-  version: string;
-  commit?: string;
-  subject?: string;
-  since?: string;
-  status: string;
-  stacks: string[];
-}
-
-export interface Activity {
-  rollout: string;
+/** What a line of the board is about. It links to the rollout, or else to the run. */
+export interface Origin {
+  name?: string;
+  rollout?: string;
+  run?: string;
   version?: string;
   commit?: string;
   subject?: string;
-  state: string;
+}
+
+export interface Running extends Origin {
+  since?: string;
+  mark?: string;
+  stacks: string[];
+}
+
+export interface Activity extends Origin {
+  standing: string;
   text: string;
-  frozen?: boolean;
   next?: string;
+  approval?: { runId?: string; rolloutId?: string };
 }
 
 export interface Freeze {
@@ -315,8 +319,8 @@ export interface Freeze {
   from?: string;
   until: string;
   current: boolean;
-  stacks: string[];
-  environments: string[];
+  stacks?: string[];
+  environments?: string[];
 }
 
 export interface StackRef {
@@ -348,6 +352,8 @@ export interface Row extends StackRef {
   modified?: number;
   drift?: Drift;
   lock?: Lock;
+  has?: { commit?: string; subject?: string; run: string; rollout?: string; version?: string };
+  mark?: string;
 }
 
 /** A response that is sent again only if it has changed. */
@@ -410,6 +416,7 @@ export interface StackPage extends Digested {
   drifted?: { stack: string; logicalId: string; name?: string; type: string; status: string; properties?: Difference[] }[];
   history?: Heading[];
   older?: boolean;
+  freezes?: Freeze[];
 }
 
 /** What every tab of a stack gets. `query` names the stack in a request, and `older` loads more of its runs. */

@@ -18,6 +18,9 @@ func (a *uploadAdmission) viewStacks(ctx context.Context, q stackview.Query) (st
 		States: e.States, Log: e.Log, DirectLog: direct, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights, Caller: a.uploadKey.who.Principal,
 	}
 	response, err := reader.Read(ctx, q)
+	if response.Details != nil {
+		response.Details.Freezes = a.policy.Freezes.Notices(q.Stacks[0], e.Clock.Now())
+	}
 	if err != nil || q.Subject != stackview.Waiting || len(q.Runs) != 1 {
 		return response, err
 	}
@@ -36,8 +39,13 @@ func (a *uploadAdmission) rights(stack addrs.StackRef) stackview.Rights {
 		_, no := a.policy.Decide(ask)
 		rights.Values = no == nil
 	}
-	rights.Approves = slices.ContainsFunc(a.policy.Rules, func(r Rule) bool {
-		return r.Approval != nil && matches(r.Approval.By, ask.Who.Principal) && matches(r.Stacks, stack.Name) && r.allowsAccount(ask) && r.allowsRegion(ask)
-	})
+	rights.Approves = a.policy.namesApprover(ask)
 	return rights
+}
+
+// namesApprover reports whether a rule for the stack names the caller as an approver.
+func (p Policy) namesApprover(ask Ask) bool {
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool {
+		return r.Approval != nil && matches(r.Approval.By, ask.Who.Principal) && matches(r.Stacks, ask.Stack.Name) && r.allowsAccount(ask) && r.allowsRegion(ask)
+	})
 }

@@ -8,9 +8,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -22,6 +24,8 @@ type Listing struct {
 	Admitted []addrs.StackRef `json:"admitted,omitempty"`
 	// Approves lists the stacks whose runs the caller may approve.
 	Approves []addrs.StackRef `json:"approves,omitempty"`
+	// Problem says why the entries lack their records.
+	Problem string `json:"problem,omitempty"`
 }
 
 // Entry holds the information about a stack that is available without reading its state.
@@ -38,6 +42,17 @@ type Entry struct {
 	Journal bool     `json:"journal,omitempty"`
 	Lock    *Lock    `json:"lock,omitempty"`
 	Problem *Problem `json:"problem,omitempty"`
+	// Record says what the stack runs. It lacks the app's first stack, which the caller may not be allowed to see.
+	Record *deployed.Record `json:"record,omitempty"`
+	// Freezes are the stack's current and coming freezes. Only a control plane's response to a Details query has them.
+	Freezes []freeze.Notice `json:"freezes,omitempty"`
+}
+
+func (e *Entry) setRecord(record *deployed.Record) {
+	if record != nil {
+		e.Record = new(*record)
+		e.Record.App = addrs.StackRef{}
+	}
 }
 
 // Lock describes the lock of a stack.
@@ -64,16 +79,29 @@ func entryOf(l stackstate.Listed) Entry {
 }
 
 func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, complete bool, err error) {
+	store := deployed.Store{States: r.bucket()}
+	var records map[string]*deployed.Record
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		records, err = store.Records(ctx)
+		return err
+	})
 	all, err := r.bucket().Inventory(ctx, r.Accounts)
+	unread := reading.Wait()
 	if err != nil {
 		return nil, false, err
 	}
+
 	all = slices.DeleteFunc(all, func(l stackstate.Listed) bool { return l.Name != state.OutermostStack(l.Name) })
-	deployed := len(all)
+	existing := len(all)
 	all = slices.DeleteFunc(all, func(l stackstate.Listed) bool { return !r.rights(l.StackRef).Names })
 	out := &Listing{Stacks: make([]Entry, len(all))}
+	if unread != nil {
+		out.Problem = unread.Error()
+	}
 	each(len(all), func(i int) {
 		out.Stacks[i] = entryOf(all[i])
+		out.Stacks[i].setRecord(records[store.Key(all[i].StackRef)])
 		if all[i].Locked {
 			out.Stacks[i].readLock(ctx, r.bucket().Of(all[i].StateAddress))
 		}
@@ -91,7 +119,7 @@ func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, c
 			out.Approves = append(out.Approves, ref)
 		}
 	}
-	return out, len(all) == deployed, nil
+	return out, len(all) == existing, nil
 }
 
 // each calls do(i) concurrently for every i from 0 to n-1.

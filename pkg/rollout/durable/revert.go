@@ -244,7 +244,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 		}
 		if failed != nil {
 			for _, one := range affected {
-				t.endReturn(one, failed, nil)
+				t.endReturn(one, "", failed, nil)
 			}
 		}
 		t.j.Pending = nil
@@ -252,10 +252,16 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	return nil, nil
 }
 
+// maxRevertedStacks limits how many stacks the result of a revert names.
+const maxRevertedStacks = 6
+
 // endReturn emits the event that says whether one environment was reverted. failed is nil on success. If the user started this rollout only
 // to revert, the rollout ends after its last environment.
-func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []addrs.StackRef) {
-	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
+func (t *turn) endReturn(r spec.Return, commit string, failed *spec.Failure, missing []addrs.StackRef) {
+	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To, Commit: commit}
+	if slices.ContainsFunc(t.j.Revert.Returns, func(other spec.Return) bool { return other.Environment == r.Environment && other.To != r.To }) {
+		e.Data.Service = texts.FirstFew(collections.Map(r.Targets, func(target spec.Target) string { return target.Place.Name }), maxRevertedStacks)
+	}
 	if len(r.Left) > 0 {
 		e.Message = "These stacks are newer than that version, and stay until you destroy them: " + stackNames(r.Left) + "."
 	}
@@ -452,7 +458,7 @@ func (t *turn) deployReturn(ctx context.Context) error {
 	}
 	missing, err := t.missingAfter(ctx, r)
 	if err == nil {
-		t.endReturn(r, nil, missing)
+		t.endReturn(r, w.Commit, nil, missing)
 	}
 	return err
 }

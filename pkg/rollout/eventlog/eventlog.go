@@ -68,7 +68,7 @@ type Event struct {
 	Environments []Environment `json:"environments,omitempty"`
 	// Sequence is the sort key for listing rollouts. It is set only in a rollout's first event.
 	Sequence string `json:"sequence,omitempty"`
-	// Commit and Subject describe the git commit of the version. Only the first event has them.
+	// Commit and Subject describe the git commit of the version. The first event has both, and the end of a revert has Commit.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// Code identifies Message or Data.Error, if Slipway's logic depends on which it is.
@@ -140,6 +140,18 @@ type Revert struct {
 	Note string `json:"note,omitempty"`
 	// LacksStacks is true if stacks of the earlier version are not deployed. Note then names them too.
 	LacksStacks bool `json:"-"`
+	// Stacks names the reverted stacks, if other stacks of the environment return to another version.
+	Stacks string `json:"-"`
+	// Commit is the git commit of the version.
+	Commit string `json:"-"`
+}
+
+// Subject names what was reverted: the environment, or a part of it.
+func (r Revert) Subject() string {
+	if r.Stacks == "" {
+		return r.Environment
+	}
+	return "the part of " + r.Environment + " with " + r.Stacks
 }
 
 // HasReason reports whether a failure has one of Slipway's own reason codes, such as "superseded". The failure may be nil.
@@ -174,7 +186,7 @@ func Reverts(events []Event) (list []Revert) {
 		if e.Type == RevertSucceeded || e.Type == RevertFailed {
 			list = append(list, Revert{
 				Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message,
-				LacksStacks: e.Code == codes.RevertLacksStacks,
+				LacksStacks: e.Code == codes.RevertLacksStacks, Stacks: e.Data.Service, Commit: e.Commit,
 			})
 		}
 	}

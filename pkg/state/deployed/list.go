@@ -1,6 +1,7 @@
 package deployed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,9 +27,7 @@ type Cache struct {
 // It lists the states and the records side by side, and reads 64 records at once. If no record describes a state whose key has no
 // account, it reads the account from the sidecar.
 func (s Store) List(ctx context.Context) ([]Stack, error) {
-	if s.Cache == nil {
-		s.Cache = &Cache{}
-	}
+	s.Cache = cmp.Or(s.Cache, &Cache{})
 
 	var present []stackstate.Listed
 	var records map[string]*Record
@@ -38,7 +37,7 @@ func (s Store) List(ctx context.Context) ([]Stack, error) {
 		return err
 	})
 	listing.Go(func() (err error) {
-		records, err = s.records(ctx)
+		records, err = s.Records(ctx)
 		return err
 	})
 	if err := listing.Wait(); err != nil {
@@ -62,8 +61,9 @@ func (s Store) List(ctx context.Context) ([]Stack, error) {
 	}), nil
 }
 
-// records returns the readable records by their keys.
-func (s Store) records(ctx context.Context) (map[string]*Record, error) {
+// Records returns the readable records by their keys, for a caller that lists the states itself and calls Describe.
+func (s Store) Records(ctx context.Context) (map[string]*Record, error) {
+	s.Cache = cmp.Or(s.Cache, &Cache{})
 	infos, err := s.States.Objects().List(ctx, s.States.DeployedFolder(), objectstore.Bounds{})
 	if err != nil {
 		return nil, fmt.Errorf("listing what the stacks run: %w", err)

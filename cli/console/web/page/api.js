@@ -118,15 +118,16 @@ export function useRefreshable(path) {
  * The last response stays while the next one loads, and if that fails.
  * @template T
  * @param {string} path
- * @param {string | number} occasion
- * @returns {Known<T> & { loading: boolean }}
+ * @param {unknown} occasion sends nothing while it is undefined
+ * @returns {Known<T> & { loading: boolean, answered?: unknown }} `answered` is the occasion of the value
  */
 export function useQuery(path, occasion) {
-  const [known, setKnown] = useState(/** @type {Known<T> & { occasion?: string | number }} */ ({}));
+  const [known, setKnown] = useState(/** @type {Known<T> & { occasion?: unknown, answered?: unknown }} */ ({}));
   useEffect(() => {
+    if (occasion === undefined) return;
     let ended = false;
     ask(path).then(
-      (value) => ended || setKnown({ value, heard: Date.now(), occasion }),
+      (value) => ended || setKnown({ value, heard: Date.now(), occasion, answered: occasion }),
       (error) => ended || setKnown((last) => ({ ...last, problem: messageOf(error), occasion })),
     );
     return () => {

@@ -1,5 +1,5 @@
 // Tables of stacks and runs, and the cells that they share. A name or a time never breaks: a long name is cut, and its title has all of it.
-/** @import { Drift, Heading, Lock, StackRef } from "../types.ts" */
+/** @import { Drift, Freeze, Heading, Lock, Row, StackRef } from "../types.ts" */
 import { badge, html, joined, moment, withCode } from "./parts.js";
 import { href } from "./place.js";
 
@@ -48,6 +48,20 @@ export function commit(run) {
   const hash = shortCommit(run?.commit);
   return hash && html`<span class="name" title=${joined(" ", run?.commit, run?.subject)}><code>${hash}</code> ${run?.subject}</span>`;
 }
+
+/** The commit that a stack runs, and why it may run something else. @param {Row} row */
+export const running = ({ has, mark }) => (has?.commit || mark) && html`<span class="running">${commit(has)}${mark && badge(mark)}</span>`;
+
+/** @param {Freeze} freeze */
+function freezeNotice({ reason, from, until, current, stacks, environments }) {
+  const title = current ? html`Frozen until ${when(until)}` : html`Coming freeze, from ${when(from)} until ${when(until)}`;
+  return html`<li class="notice ${current ? "warn" : "idle"}"><b>${title}.</b> ${reason}
+    ${stacks && html`<p><small title=${stacks.join(", ")}>${firstFew(stacks, 6)} in ${environments?.join(", ")}</small></p>`}</li>`;
+}
+
+/** @param {Freeze[]} [freezes] */
+export const freezeList = (freezes = []) =>
+  freezes.length > 0 && html`<ol class="group" aria-label="Freezes">${freezes.map(freezeNotice)}</ol>`;
 
 /** The logical ID of a NestedStack has the construct's name twice. */
 const nestedId = /(\w+)NestedStack\1NestedStackResource[0-9A-F]{8}/g;

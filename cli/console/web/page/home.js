@@ -2,7 +2,7 @@
 /** @import { Overview, Row } from "../types.ts" */
 import { useRefreshable } from "./api.js";
 import { Attention } from "./attention.js";
-import { bodyRow, commit, driftBadge, headRow, lockHolder, stackHref, stackLink, when } from "./cells.js";
+import { bodyRow, driftBadge, headRow, lockHolder, running, stackHref, stackLink, when } from "./cells.js";
 import { badge, freshness, html, plural, problemList, RefreshButton, Search, Title, useAccounts } from "./parts.js";
 import { adjust, href, place, searched } from "./place.js";
 import { by } from "./requester.js";
@@ -25,7 +25,7 @@ function row(r, partial) {
     partial && !last && r.status === "deployed" ? pending : html`<span title=${r.problem}>${badge(r.status)}</span>`,
     last ? html`<a class="plain" href=${href({ run: last.id })}>${when(last.end ?? last.opened ?? last.start)}</a>` : when(r.modified),
     last && by(last),
-    commit(last),
+    running(r),
     drift
       ? html`<a class="plain" title=${drift.problem} href=${stackHref(r, "Drift")}>${driftBadge(drift)}</a>`
       : partial
@@ -66,7 +66,7 @@ export function Home() {
     (r) =>
       (!group || r.group === group) &&
       (!status || statusesOf(r).includes(status)) &&
-      matches(r.name, r.account, r.region, r.status, r.last?.owner, r.last?.requester, r.last?.commit, r.last?.subject),
+      matches(r.name, r.account, r.region, r.status, r.last?.owner, r.last?.requester, r.has?.commit, r.has?.subject, r.mark),
   );
   const runs = known.value?.runs?.filter((run) => !account || run.accounts?.includes(account)) ?? [];
   useAccounts([...placed.map((r) => r.account), ...runs.flatMap((run) => run.accounts ?? [])]);

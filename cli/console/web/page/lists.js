@@ -60,18 +60,18 @@ function rolloutRow(r) {
 }
 
 export function RolloutList() {
-  /** @type {() => Promise<{ value: Rollout[] }>} */
-  const look = async () => ({ value: await ask("rollouts") });
+  /** @type {() => Promise<{ value: [Rollout[], string] }>} */
+  const look = async () => ({ value: await Promise.all([ask("rollouts"), ask("board/progress")]) });
   const known = useWatch(look, listsAreSlower, []);
+  const rollouts = known.value?.[0];
   const matches = searched();
-  const rows = known.value
+  const rows = rollouts
     ?.filter((r) => matches(r.id, r.flow, r.status, r.caller, r.requester, r.commit, r.subject, r.stacks?.join(" ")))
     .map(rolloutRow);
-  const none = known.value?.length ? "No rollout matches." : "No rollout yet: slipway rollout run starts one.";
-  const progress = known.value?.map((r) => [r.id, r.status, r.step?.position, r.runWait?.for]).join();
-  const hasBoard = known.value?.length !== 0;
+  const none = rollouts?.length ? "No rollout matches." : "No rollout yet: slipway rollout run starts one.";
+  const progress = known.value ? JSON.stringify(known.value) : known.problem;
   return html`<div class="title"><${Title} text="Rollouts" /><${Search} /></div>
     ${known.problem && freshness(known)}
-    ${hasBoard && html`<${Board} progress=${progress} /><h2>Recent rollouts</h2>`}
+    <${Board} progress=${progress} /><h2>Recent rollouts</h2>
     ${rows ? card(["Status", "Rollout", "Stacks", "At", "By", "Started"], rows, none) : !known.problem && freshness(known)}`;
 }

@@ -26,7 +26,7 @@ const tones = {
   expired: "bad",
   deployed: "good",
   incomplete: "warn",
-  changed: "warn",
+  "changed since": "warn",
   deploying: "busy",
   destroying: "busy",
   "rolling back": "busy",

@@ -2,6 +2,7 @@
 /** @import { Rollout, StoryEvent } from "../types.ts" */
 import { ask, useWatch } from "./api.js";
 import { Approval } from "./approval.js";
+import { shortCommit } from "./cells.js";
 import { textGrid } from "./grid.js";
 import { Action, badge, clock, freshness, html, joined, lastWord, mark, moment, Title, withCode } from "./parts.js";
 import { href } from "./place.js";
@@ -22,10 +23,11 @@ const versionLink = (id) => html`<a href=${href({ rollout: id })}>${id}</a>`;
 
 /** @param {NonNullable<Rollout["reverts"]>} reverts */
 function revertResults(reverts) {
-  const lines = reverts.map(
-    ({ environment, version, error, note }) =>
-      html`<p>${mark(error ? "failed" : "succeeded")}${environment} is ${error && "not "}back at version ${versionLink(version)}${withCode(joined(" ", error ? `: ${error}` : ".", note))}</p>`,
-  );
+  const lines = reverts.map(({ subject, version, commit, error, note }) => {
+    const target = html`${versionLink(version)}${commit && html`, of commit <code>${shortCommit(commit)}</code>`}`;
+    const end = withCode(joined(" ", error ? `: ${error}` : ".", note));
+    return html`<p>${mark(error ? "failed" : "succeeded")}${subject} was ${error && "not "}reverted to version ${target}${end}</p>`;
+  });
   return html`<section class="notice ${reverts.some((r) => r.error) ? "bad" : "good"}" aria-label="Reverts">${lines}</section>`;
 }
 

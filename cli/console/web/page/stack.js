@@ -2,7 +2,7 @@
 /** @import { Row, StackPage as Page, StackRef, StackTab } from "../types.ts" */
 import { useState } from "preact/hooks";
 import { useRefreshable } from "./api.js";
-import { commit, driftBadge, lockHolder, stackLink, stackTitle, when } from "./cells.js";
+import { commit, driftBadge, freezeList, lockHolder, running, stackLink, stackTitle, when } from "./cells.js";
 import { History } from "./history.js";
 import { badge, freshness, html, problemList, RefreshButton, Search, Title, useAccounts, withCode } from "./parts.js";
 import { href } from "./place.js";
@@ -17,12 +17,12 @@ const names = Object.keys(tabs);
 
 /** @param {Row} row */
 function summary(row) {
-  const { last, drift, lock } = row;
+  const { last, drift, lock, has } = row;
   const list = {
     "Last deploy": last ? html`<a href=${href({ run: last.id })}>${when(last.end ?? last.opened ?? last.start)}</a>` : when(row.modified),
     By: last && by(last),
-    Commit: commit(last),
-    Rollout: last?.rollout && html`<a href=${href({ rollout: last.rollout })}>${last.rollout}</a>`,
+    Commit: running(row),
+    Rollout: has?.rollout && html`<a href=${href({ rollout: has.rollout })}>${has.rollout}</a>`,
     Drift: drift ? html`${driftBadge(drift)} <small>${when(drift.at)}</small>` : "not checked",
     Lock: lockHolder(lock) ?? "not locked",
   };
@@ -60,7 +60,7 @@ export function StackPage({ stack }) {
 
 /** @param {StackTab} props */
 function loaded(props) {
-  const { row, details, problems, drifted } = props.page;
+  const { row, details, problems, drifted, freezes } = props.page;
   const at = selectedTab(names);
   const counts = {
     Resources: details?.resources?.length,
@@ -70,7 +70,7 @@ function loaded(props) {
     Drift: drifted?.length,
   };
   return html`${details?.description && html`<p>${details.description}</p>`}
-    ${problemList([...(problems ?? []), ...(details?.notes ?? [])])}${trouble(props.page)}${summary(row)}
+    ${problemList([...(problems ?? []), ...(details?.notes ?? [])])}${trouble(props.page)}${freezeList(freezes)}${summary(row)}
     ${details && !details.values && html`<p class="notice idle">This page shows only names and status. Values need the command <code>state-pull</code> in your admission rule.</p>`}
     <div class="card list">
       <div class="tools">${tabList(names, counts)}<${Search} /></div>

@@ -1,10 +1,11 @@
-// Made-up apps for the stand-in: the events of their rollouts, and the states and version records of their stacks.
+// Made-up apps for the stand-in: the events of their rollouts, and the states and records of their stacks.
 import { createHash } from "node:crypto";
 import { Fleet } from "./fleet.js";
 
 const accounts = { development: "111122223333", staging: "444455556666", production: "777788889999" };
 const environments = Object.entries(accounts).map(([name, account]) => ({ name, account }));
 const rolloutsOfAnApp = 5;
+const subject = "Retry failed payments";
 const hour = 3_600_000;
 
 /** @typedef {"succeeded" | "deploying" | "waiting" | "failed" | "frozen"} Outcome how a rollout fares in production */
@@ -48,7 +49,7 @@ function rollout({ id, commit, time }, team, stacks, outcome) {
     byArn: `arn:aws:iam::111122223333:role/${team}-deploy`,
     versionId: id,
     commit,
-    subject: "Retry failed payments",
+    subject,
     steps: environments.map(({ name }, at) => ({
       position: [at, 0],
       stage_name: name,
@@ -89,20 +90,14 @@ export function* rolledOut(count) {
     yield* versions.map((version, age) => rollout(version, team, stacks, age ? "succeeded" : outcome));
 
     const fleet = new Fleet();
-    const records = environments.flatMap(({ name: environment, account }) => {
-      const deployed = environment === "production" && outcome !== "succeeded" ? versions.slice(1) : versions;
-      return stacks.map((service) => {
-        const place = ref(account, service);
-        fleet.state(place);
-        const target = { environment, service, place };
-        return {
-          stack: place,
-          app: versions.at(-1)?.id,
-          rollout: deployed[0].id,
-          versions: deployed.map(({ id, commit, time }) => ({ id, commit, target, began: time, deployedAt: time })),
-        };
-      });
-    });
-    yield { objects: fleet.objects, records };
+    for (const { name: environment, account } of environments) {
+      const { id, commit, time } = versions[environment === "production" && outcome !== "succeeded" ? 1 : 0];
+      const has = { commit, subject, sourceUrl: `https://github.com/example/${team}/commit/${commit}`, run: `run-${id}`, time };
+      for (const stack of stacks) {
+        const place = ref(account, stack);
+        fleet.record(place, fleet.state(place), { has: { ...has, rollout: id, version: id }, environment, app: ref(account, stacks[0]) });
+      }
+    }
+    yield fleet;
   }
 }

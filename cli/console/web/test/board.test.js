@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { rolledOut } from "./apps.js";
+import { Fleet } from "./fleet.js";
 import { accessible, launch, screenshot, standin, visit } from "./harness.js";
 
 /** @import { Page } from "playwright-core" */
@@ -9,6 +10,9 @@ import { accessible, launch, screenshot, standin, visit } from "./harness.js";
 const browser = await launch();
 const plane = await standin();
 after(() => Promise.all([browser.close(), plane.stop()]));
+
+/** @param {string} name */
+const ref = (name) => ({ account: "111122223333", region: "eu-west-1", name });
 
 /** @param {number} hours */
 const ago = (hours) => new Date(Date.now() - hours * 3_600_000);
@@ -30,13 +34,13 @@ const ended = (rollout, result) => event(rollout, 2, "com.slipway.rollout_ended"
 await plane.tell(started("1", "web-shop"));
 
 /** @param {string} commit @param {number} hours @param {object} [more] */
-const running = (commit, hours, more) => ({ version: "1", commit, since: ago(hours), status: "DEPLOYED", stacks: [], ...more });
+const running = (commit, hours, more) => ({ name: commit.slice(0, 8), rollout: "1", commit, since: ago(hours), stacks: [], ...more });
 
 /** @param {object[]} running @param {object[]} activity */
 const cell = (running, ...activity) => ({ running, activity });
 
-const waiting = { rollout: "2", commit: "40fbf61c9a", state: "needsApproval", text: "waits for an approval" };
-const refused = { rollout: "3", commit: "35d48bc07e", state: "refused", text: "was refused by a freeze", frozen: true };
+const waiting = { rollout: "2", name: "40fbf61c", commit: "40fbf61c9a", standing: "NEEDS APPROVAL", text: "waits for an approval" };
+const refused = { rollout: "3", name: "35d48bc0", commit: "35d48bc07e", standing: "REFUSED", text: "was refused by a freeze", frozen: true };
 const orders = ["OrdersData", "OrdersService"];
 const web = ["web-data", "web-shop"];
 const yearEnd = { reason: "Year-end freeze.", until: "2030-01-11T09:00:00Z", current: true, stacks: orders, environments: ["production"] };
@@ -85,7 +89,7 @@ async function examine(page, name) {
 }
 
 test("a row has each environment's commit and what holds up the next, below the freezes", async () => {
-  const approvable = { ...waiting, next: "slipway runs approve 2" };
+  const approvable = { ...waiting, next: "slipway runs approve r2", approval: { runId: "r2" } };
   await look(boardOf([heldUp(orders, refused, true), heldUp(web, approvable)], { freezes: [yearEnd, sale] }), async (page) => {
     assert.match(
       await row(page, "web-shop").innerText(),
@@ -96,7 +100,7 @@ test("a row has each environment's commit and what holds up the next, below the 
       await page.getByLabel("Freezes").innerText(),
       /^Frozen until 11 Jan 2030, 09:00. Year-end freeze.\s+OrdersData, OrdersService in production\s+Coming freeze, from 1 Mar 2030/,
     );
-    assert.equal(await row(page, "web-shop").getByRole("link", { name: "Review" }).getAttribute("href"), "#rollout=2");
+    assert.equal(await row(page, "web-shop").getByRole("link", { name: "Review" }).getAttribute("href"), "#run=r2");
     await accessible(page);
     await examine(page, "board-two");
     await accessible(page);
@@ -105,10 +109,11 @@ test("a row has each environment's commit and what holds up the next, below the 
 
 test("a step that a freeze would refuse gets no advice", async () => {
   const thawed = { ...refused, frozen: false, next: "slipway rollout retry 3" };
-  const apps = [heldUp(["Thawed"], thawed), heldUp(["Waiting"], { ...waiting, frozen: true }, true), heldUp(["Held"], refused, true)];
+  const held = { ...waiting, text: "waits for an approval, but a freeze holds it back" };
+  const apps = [heldUp(["Thawed"], thawed), heldUp(["Waiting"], held, true), heldUp(["Held"], refused, true)];
   await look(boardOf(apps), async (page) => {
     assert.equal(await row(page, "Thawed").locator("kbd").innerText(), "slipway rollout retry 3");
-    assert.match(await row(page, "Waiting").innerText(), /waits for an approval A freeze holds it back\.\s*$/);
+    assert.match(await row(page, "Waiting").innerText(), /waits for an approval, but a freeze holds it back\s*$/);
     assert.equal(await page.getByLabel("Board").locator("kbd").count(), 1);
   });
 });
@@ -117,10 +122,10 @@ test("odd names stay text, and several versions, other environments and many sta
   const text = `<img id=x src=x onerror="throw 1">&amp;`;
   const many = Array.from({ length: 30 }, (_, i) => `AVeryLongNameOfAStackWithoutAnyPlaceToBreakIt${i}`);
   const split = [
-    running("", 3, { version: "270104230000123456", stacks: [text], subject: text }),
-    running("0123456789abcdef-dirty", 30, { status: "CHANGED", stacks: many }),
+    running("", 3, { name: "270104230000123456", stacks: [text], subject: text }),
+    running("0123456789abcdef-dirty", 30, { name: "01234567-dirty", mark: "changed since", stacks: many }),
   ];
-  const revert = { rollout: "270104230000654321", state: "reverting", text };
+  const revert = { rollout: "270104230000654321", standing: "RUNNING", text };
   const regions = ["eu", "us", "ap", "sa", "af", "me"];
   const tables = [
     { environments: [text, "production"], apps: [{ stacks: [text, ...many], cells: [cell(split, revert), cell([])] }] },
@@ -128,7 +133,7 @@ test("odd names stay text, and several versions, other environments and many sta
   ];
   await look({ tables, freezes: [{ ...yearEnd, reason: text, stacks: many }] }, async (page) => {
     const shown = await row(page, "and 25 more").innerText();
-    assert.match(shown, /270104230000123456\s+3 h ago <img.*01234567-dirty\s+1 day ago\W+changed outside a rollout.*not deployed/s);
+    assert.match(shown, /270104230000123456\s+3 h ago <img.*01234567-dirty\s+1 day ago\W+changed since.*not deployed/s);
     assert.match(shown, /270104230000654321\W+<img id=x/);
     assert.ok((await page.getByLabel("Freezes").innerText()).includes(text));
     assert.equal(await page.locator("#x").count(), 0);
@@ -139,26 +144,83 @@ test("odd names stay text, and several versions, other environments and many sta
   });
 });
 
-test("the board is read only when the user asks, and says that a rollout has changed since", async () => {
-  await look(boardOf([heldUp(web, waiting)]), async (page) => {
+const outdated = "A rollout or a deploy has gone on since.";
+
+/** @param {import("node:test").TestContext} t */
+async function controlPlane(t) {
+  const own = await standin("--team", "web-");
+  t.after(own.stop);
+  await own.tell({ ...started("1", "web-shop"), board: boardOf([heldUp(web, waiting)]) });
+  return own;
+}
+
+test("a control plane's board is read only when the user asks, and says that it is out of date", async (t) => {
+  const own = await controlPlane(t);
+  await visit(browser, `${await own.tell({})}&list=rollouts`, async (page) => {
     await row(page, "waits for an approval").waitFor();
-    await page.getByRole("link", { name: "flow.yaml" }).waitFor();
     let queries = 0;
     page.on("request", (r) => r.url().endsWith("/board") && queries++);
-    await plane.tell({ ...ended("1", "FAILED"), board: boardOf([heldUp(web, refused)]) });
-    await page.getByText("A rollout has changed since.").waitFor();
+    await own.tell({ ...ended("1", "FAILED"), board: boardOf([heldUp(web, refused)]) });
+    await page.getByText(outdated).waitFor();
     assert.equal(queries, 0);
 
     await page.route("**/board", (route) => route.fulfill({ status: 502, json: { problem: "it is throttled" } }), { times: 1 });
     await page.getByRole("button", { name: "Refresh" }).press("Enter");
     await page.getByRole("alert").getByText("it is throttled").waitFor();
     await row(page, "waits for an approval").waitFor();
-    await page.getByText("A rollout has changed since.").waitFor();
+    await page.getByText(outdated).waitFor();
 
     await page.getByRole("button", { name: "Refresh" }).press("Enter");
     await row(page, "refused by a freeze").waitFor();
-    await page.getByText("A rollout has changed since.").waitFor({ state: "detached" });
+    await page.getByText(outdated).waitFor({ state: "detached" });
     assert.equal(queries, 2);
+
+    const fleet = new Fleet();
+    fleet.deployed(ref("web-shop"), 0);
+    await own.tell(fleet);
+    await page.getByText(outdated).waitFor();
+  });
+});
+
+test("a board is out of date if a rollout has ended while it loaded", async (t) => {
+  const own = await controlPlane(t);
+  await visit(browser, await own.tell({}), async (page) => {
+    await page.route("**/board", async (route) => {
+      const response = await route.fetch();
+      await own.tell(ended("1", "FAILED"));
+      await page.locator(".list .badge", { hasText: "failed" }).waitFor();
+      await route.fulfill({ response });
+    });
+    await page.getByRole("link", { name: "Rollouts" }).click();
+    await row(page, "waits for an approval").waitFor();
+    await page.getByText(outdated).waitFor();
+  });
+});
+
+test("a team that only deploys has a board, which follows its deploys without a control plane", async (t) => {
+  const own = await standin();
+  t.after(own.stop);
+
+  /** @param {string} stage @param {string} commit @param {object} [more] */
+  async function deploy(stage, commit, more) {
+    const fleet = new Fleet();
+    const stack = ref(`${stage}-Api`);
+    const { root } = fleet.deployed(stack, 0);
+    const has = { commit, run: root, time: new Date() };
+    fleet.record(stack, fleet.state(stack), { has, stage, app: ref("Dev-Api"), ...more });
+    await own.tell(fleet);
+    return root;
+  }
+  await deploy("Prod", "aaaaaaaa11");
+  await deploy("Dev", "bbbbbbbb22", { partly: { commit: "cccccccc33", run: "r3", time: new Date() } });
+
+  await visit(browser, `${await own.tell({})}&list=rollouts`, async (page) => {
+    assert.match(await row(page, "Dev-Api").innerText(), /bbbbbbbb.*incomplete.*cccccccc\W+is deployed in part\s+aaaaaaaa/s);
+    assert.deepEqual(await page.locator(".board thead th").allInnerTexts(), ["Stacks", "Dev", "Prod"]);
+    await examine(page, "board-deploys");
+
+    const hotfix = await deploy("Prod", "dddddddd44");
+    assert.equal(await page.getByRole("link", { name: "dddddddd" }).getAttribute("href"), `#run=${hotfix}`);
   });
 });
 

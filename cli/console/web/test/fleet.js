@@ -2,6 +2,7 @@
 
 const ownAccount = "123456789012";
 const minute = 60_000;
+const commit = "4f2a9c1e7b0d5a8c";
 let runs = 0;
 
 /** Collects stacks and runs. It is sent to the stand-in as the instruction to store them. */
@@ -12,6 +13,8 @@ export class Fleet {
   headers = [];
   /** @type {object[]} */
   events = [];
+  /** @type {object[]} */
+  records = [];
 
   /** @param {Ref} stack @param {string} file @param {object | string} body */
   put({ account, region, name }, file, body) {
@@ -56,14 +59,22 @@ export class Fleet {
       ...times,
       ...both,
     };
-    this.headers.push({ ...common, runId: root, kind: "deployment", audit: { stacks: [stack], commit: "4f2a9c1e7b0d5a8c", ...audit } });
+    this.headers.push({ ...common, runId: root, kind: "deployment", audit: { stacks: [stack], commit, ...audit } });
     if (own) this.headers.push({ ...common, runId, kind: "stack", parent: root, stack, ...own });
     return { root, runId };
   }
 
+  /** Says what a stack runs, in place of an earlier record. @param {Ref} stack @param {string} stateEtag the key of its state @param {object} record */
+  record(stack, stateEtag, record) {
+    this.records.push({ state: { ...stack, accountPrefix: stack.account !== ownAccount }, stateEtag, app: stack, ...record });
+  }
+
   /** Adds a stack that Slipway has deployed. @param {Ref} stack @param {number} minutesAgo @param {object} [state] @param {object} [run] @param {object} [audit] */
   deployed(stack, minutesAgo, state, run, audit) {
-    const ids = this.run(stack, minutesAgo, run, { stateEtag: this.state(stack, state), counts: { created: 1 } }, audit);
+    const stateEtag = this.state(stack, state);
+    const ids = this.run(stack, minutesAgo, run, { stateEtag, counts: { created: 1 } }, audit);
+    const time = new Date(Date.now() - minutesAgo * minute);
+    this.record(stack, stateEtag, { has: { commit, ...audit, run: ids.root, time } });
     this.put(stack, `deployments/${ids.runId}.jsonl`, "");
     if (stack.account === ownAccount) {
       const sidecar = { version: 1, stackName: stack.name, region: stack.region, next: { account: ownAccount } };

@@ -320,7 +320,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     await examine(page, "revert");
     await page.getByRole("button", { name: "Approve" }).press("Enter");
     await page.getByRole("status").getByText("failed").waitFor();
-    await page.getByText(`eu is back at version ${first}.`).waitFor();
+    await page.getByText(`eu was reverted to version ${first}.`).waitFor();
     assert.match(await stages(), /revert\W+succeeded.*approved by/s);
     await screenshot(page, "reverted");
 
@@ -335,7 +335,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     assert.match(await stages(), /^revert\W+waiting/);
     page.once("dialog", (question) => question.accept());
     await page.getByRole("button", { name: "Reject" }).click();
-    await page.getByText(`staging is not back at version ${first}`).waitFor();
+    await page.getByText(`staging was not reverted to version ${first}`).waitFor();
     assert.match(await stages(), /^revert\W+failed/);
     assert.doesNotMatch((await Promise.all(responses)).join(), /correct-horse/);
   });

@@ -229,3 +229,33 @@ test("names, outputs and commit messages stay text, also in links, and long ones
     assert.doesNotMatch((await Promise.all(responses)).join(), /in-clear/);
   });
 });
+
+test("the list and a stack's page name the commit that runs, and mark it if they can't be sure", async (t) => {
+  const own = await standin();
+  t.after(own.stop);
+  const fleet = new Fleet();
+  const [undone, halfway, edited, older] = ["Undone", "Halfway", "Edited", "Older"].map((name) => ({
+    account: "111122223333",
+    region: "eu-west-1",
+    name,
+  }));
+  const has = { commit: "600dc0de11", subject: "Add the queue", run: "r1", time: new Date() };
+  for (const stack of [undone, halfway, edited, older]) fleet.run(stack, 5, { result: "FAILED" }, { stateEtag: fleet.state(stack) });
+  fleet.record(undone, fleet.state(undone), { has });
+  fleet.record(halfway, fleet.state(halfway), { has, partly: { ...has, commit: "4f2a9c1e" } });
+  fleet.record(edited, "an earlier state", { has });
+
+  await visit(browser, await own.tell(fleet), async (page) => {
+    await page.locator('.stacks[aria-busy="false"]').waitFor();
+    /** @param {string} name */
+    const commitOf = (name) => page.locator(".stacks tr", { hasText: name }).locator("td:nth-child(5)").innerText();
+    assert.equal(await commitOf("Undone"), "600dc0de Add the queue");
+    assert.match(await commitOf("Halfway"), /^600dc0de Add the queue\W+incomplete$/);
+    assert.match(await commitOf("Edited"), /^600dc0de Add the queue\W+changed since$/);
+    assert.equal(await commitOf("Older"), "");
+    await screenshot(page, "commits");
+
+    await page.locator(".stacks").getByRole("link", { name: "Halfway" }).click();
+    assert.match(await page.locator(".summary").innerText(), /Commit\s+600dc0de Add the queue\W+incomplete/);
+  });
+});

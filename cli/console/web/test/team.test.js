@@ -51,6 +51,7 @@ test("a hotfix with --direct is a stack's last deploy, is in its history, and ha
   const hotfix = new Fleet();
   const { runId } = hotfix.run(shop, 10, {}, { counts: { updated: 1 } }, { commit: "0badf00d11" });
   fleet.put(shop, `deployments/${runId}.jsonl`, `{"eventType":"RUN_STARTED","command":"deploy","timestamp":"${new Date().toISOString()}"}`);
+  fleet.record(shop, fleet.state(shop), { has: { commit: "0badf00d11", run: runId, time: new Date() } });
   await visit(browser, await plane.tell({ ...fleet, direct: hotfix.headers }), async (page) => {
     await page.getByRole("row", { name: /web-shop.*0badf00d/ }).waitFor();
     await page.getByRole("link", { name: "web-shop" }).click();
@@ -61,6 +62,24 @@ test("a hotfix with --direct is a stack's last deploy, is in its history, and ha
     await unbroken(page);
     await row.getByRole("link", { name: "deploy" }).click();
     await page.getByRole("tab", { name: "Timeline" }).waitFor();
+  });
+});
+
+test("a stack's page shows its current and coming freezes, and no others", async (t) => {
+  const plane = await standin("--team", "web-");
+  t.after(plane.stop);
+  const fleet = new Fleet();
+  fleet.deployed(ref("web-shop"), 500);
+  const until = "2999-01-01T00:00:00Z";
+  const freezes = [
+    { reason: "The <b>sale</b>", from: "2998-01-01T00:00:00Z", until },
+    { reason: "The audit", until, stacks: ["web-*"] },
+    { reason: "The blog's launch", until, stacks: ["web-blog"] },
+  ];
+  await visit(browser, await plane.tell({ ...fleet, freezes }), async (page) => {
+    await page.getByRole("link", { name: "web-shop" }).click();
+    assert.match(await page.getByLabel("Freezes").innerText(), /^Frozen until .* The audit\s+Coming freeze, .* The <b>sale<\/b>\s*$/);
+    await accessible(page);
   });
 });
 
