@@ -143,19 +143,20 @@ func TestTheBoardAdvisesNoApprovalThatAFreezeWouldRefuse(t *testing.T) {
 		except  string
 		advises bool
 	}{
-		"the approval of a rule":  {[]string{toStaging, toProduction}, "AROAONCALL:*", false},
-		"an approval step":        {[]string{toStaging, approval, toProduction}, "AROAONCALL:*", false},
-		"the approver is exempt":  {[]string{toStaging, toProduction}, boss, false},
-		"the requester is exempt": {[]string{toStaging, toProduction}, "AROAWEB:*", true},
+		"the approval of a rule":        {[]string{toStaging, toProduction}, "AROAONCALL:*", false},
+		"an approval step":              {[]string{toStaging, approval, toProduction}, "AROAONCALL:*", false},
+		"a later step that it releases": {[]string{approval, toStaging, toProduction}, "AROAONCALL:*", false},
+		"the approver is exempt":        {[]string{toStaging, toProduction}, boss, false},
+		"the requester is exempt":       {[]string{toStaging, toProduction}, "AROAWEB:*", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPipeline(t, false)
 			m := p.merge("next", test.steps...)
 			p.teamsPolicy(fmt.Sprintf(freeze, test.except))
 
-			activity := p.boardOf(p.caller(boss)).Tables[0].Apps[0].Cells[1].Activity
+			activity := p.boardOf(p.caller(boss)).ActivitiesOf(m.id)
 			if len(activity) != 1 || activity[0].Standing != standing.NeedsApproval {
-				t.Fatalf("production has %+v, want the approval", activity)
+				t.Fatalf("the board has %+v, want the approval", activity)
 			}
 			if advises := activity[0].Next != ""; advises != test.advises {
 				t.Fatalf("the advice is %q", activity[0].Next)

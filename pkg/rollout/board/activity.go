@@ -9,10 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
-	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // activities returns what a rollout does in each environment, or how it has ended there. columns are those of its app.
@@ -51,6 +49,8 @@ func (r *reader) activities(f followed, columns []*column, newest bool) map[stri
 			if !a.Frozen && newest && f.summary.Over() && r.Now.Sub(f.summary.FinishedAt) < r.RetryTime {
 				a.Next = "slipway rollout retry " + f.ID
 			}
+		case a.Approval != nil && a.Approval.Rollout != "":
+			a.Frozen = f.heldBack
 		case !reverts: // A revert works during a freeze.
 			a.Frozen = r.Freezes.Match(f.Principal(), stacks, r.Now) != nil
 		}
@@ -187,13 +187,12 @@ func (f followed) noteFailure(found map[string]Activity) {
 
 // failedFor returns the line of a step that has failed for a reason.
 func failedFor(reason string) Activity {
-	code := lastWord(reason)
-	code = cmp.Or(map[string]string{announce.ReasonRejected: codes.Rejected, codes.NotAllowed: codes.NotAdmitted}[code], code)
-	a := Activity{Standing: standing.Of(standing.Facts{Result: runlog.ResultFailed, Code: code})}
-
+	a := Activity{Standing: eventlog.StandingOfReason(reason)}
 	switch {
-	case code == codes.Frozen:
+	case lastWord(reason) == codes.Frozen:
 		a.Text = "was refused by a freeze"
+	case a.Standing == standing.Refused && lastWord(reason) != codes.NotAllowed:
+		a.Text = "was refused"
 	case a.Standing == standing.Refused:
 		a.Text = "was refused by a rule"
 	case a.Standing == standing.Expired:

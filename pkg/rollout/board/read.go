@@ -46,6 +46,8 @@ type Source struct {
 	Versions map[addrs.StackRef]*versions.Record
 	// Open has the specs of the rollouts that have not ended.
 	Open []*spec.Order
+	// HeldBack reports whether a freeze would refuse the approval that a rollout itself has requested. It is called only if there are freezes.
+	HeldBack func(ctx context.Context, id string) (bool, error)
 	// RetryTime is how long after its end a rollout can be retried.
 	RetryTime time.Duration
 	Now       time.Time
@@ -153,6 +155,8 @@ type followed struct {
 	events []eventlog.Event
 	// runs has the runs of the current step or revert.
 	runs []currentRun
+	// heldBack is true if a freeze would refuse the approval of its own request.
+	heldBack bool
 	// outdated is true if a newer version's rollout has ended too. This one then matters only where it has deployed what runs.
 	outdated bool
 }
@@ -197,8 +201,11 @@ func (r *reader) follow(ctx context.Context, e *entry) (f followed, err error) {
 	}
 	f.summary.Add(f.events...)
 	f.summary.Expire(r.Now)
+	if f.summary.Status == eventlog.Waiting && len(r.Freezes) > 0 {
+		f.heldBack, err = r.HeldBack(ctx, e.ID)
+	}
 	if f.summary.Status != eventlog.Running {
-		return f, nil
+		return f, err
 	}
 
 	if r.Paused != nil {

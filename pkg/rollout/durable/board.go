@@ -19,7 +19,7 @@ import (
 
 // Board returns where each app that the viewer may see is on its way to production. cache may be nil.
 func (e *Engine) Board(ctx context.Context, viewer board.Viewer, cache *deployed.Cache) (board.Board, error) {
-	src := board.Source{Viewer: viewer, Log: e.log(), RetryTime: retryTime, Now: e.now()}
+	src := board.Source{Viewer: viewer, Log: e.log(), HeldBack: e.isHeldBack, RetryTime: retryTime, Now: e.now()}
 
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
@@ -44,6 +44,21 @@ func (e *Engine) Board(ctx context.Context, viewer board.Viewer, cache *deployed
 	}
 
 	return board.Read(ctx, src)
+}
+
+// isHeldBack reports whether a freeze would refuse the approval of a rollout's open request.
+func (e *Engine) isHeldBack(ctx context.Context, id string) (bool, error) {
+	j, now, err := e.loadLog(ctx, id)
+	if err != nil || now.Approval == nil {
+		return false, err
+	}
+	o, err := e.Order(ctx, id)
+	if err != nil {
+		return false, err
+	}
+
+	frozen, err := e.freezeOfRequest(ctx, o, j, *now.Approval)
+	return frozen != nil, err
 }
 
 // stacksOfBoard returns the stacks that the viewer may see, without those of previews.

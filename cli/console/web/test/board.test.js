@@ -40,7 +40,14 @@ const running = (commit, hours, more) => ({ name: commit.slice(0, 8), rollout: "
 const cell = (running, ...activity) => ({ running, activity });
 
 const waiting = { rollout: "2", name: "40fbf61c", commit: "40fbf61c9a", standing: "NEEDS APPROVAL", text: "waits for an approval" };
-const refused = { rollout: "3", name: "35d48bc0", commit: "35d48bc07e", standing: "REFUSED", text: "was refused by a freeze", frozen: true };
+const refused = {
+  rollout: "3",
+  name: "35d48bc0",
+  commit: "35d48bc07e",
+  standing: "REFUSED",
+  text: "was refused by a freeze",
+  frozen: true,
+};
 const orders = ["OrdersData", "OrdersService"];
 const web = ["web-data", "web-shop"];
 const yearEnd = { reason: "Year-end freeze.", until: "2030-01-11T09:00:00Z", current: true, stacks: orders, environments: ["production"] };

@@ -1,9 +1,8 @@
 // Tests the pages with many stacks, and with stacks that are damaged, unreachable, locked or oddly named.
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { after, test } from "node:test";
 import { company, Fleet } from "./fleet.js";
-import { accessible, launch, press, scratch, screenshots, serve, standin, unbroken, visit } from "./harness.js";
+import { accessible, launch, press, screenshot, screenshots, standin, unbroken, visit } from "./harness.js";
 
 /** @import { Page } from "playwright-core" */
 
@@ -170,12 +169,7 @@ test("the drift of a nested stack counts for its parent, and the tree leads to t
 
 test("names, outputs and commit messages stay text, also in links, and long ones break no cell", async (t) => {
   const text = `<img id=x src=x onerror="throw 1">&amp;'#=?%2e`;
-  const cwd = scratch();
-  /** @param {string[]} args */
-  const git = (...args) => spawnSync("git", args, { cwd, encoding: "utf8", env: { PATH: process.env.PATH, HOME: cwd } }).stdout.trim();
-  git("init");
-  git("-c", "user.name=Ann", "-c", "user.email=ann@example.com", "commit", "--allow-empty", "-m", `${text} ${"long ".repeat(30)}`);
-  const plane = await serve(".cache/standin", [], { cwd });
+  const plane = await standin();
   t.after(plane.stop);
   const fleet = new Fleet();
   const stack = ref(`${text}${"Long".repeat(20)}`);
@@ -196,7 +190,8 @@ test("names, outputs and commit messages stay text, also in links, and long ones
   };
   const imports = [{ sourceStack: text, sourceRegion: "eu-west-1", exportName: text }];
   const owner = `${text}@a-very-long-host-name.example.com as AROAEXAMPLEWEBEXAMPLE:ann:slipway:1`;
-  fleet.deployed(stack, 5, { resources, outputs, imports, exportNames: [text] }, { owner }, { commit: git("rev-parse", "HEAD") });
+  const subject = `${text} ${"long ".repeat(30)}`;
+  fleet.deployed(stack, 5, { resources, outputs, imports, exportNames: [text] }, { owner }, { subject });
   fleet.put(stack, "lock.json", { owner, timestamp: Date.now(), expiresAt: Date.now() + 1e6 });
   fleet.checked(stack, 1, "A");
   await visit(browser, await plane.tell(fleet), async (page) => {
@@ -234,11 +229,7 @@ test("the list and a stack's page name the commit that runs, and mark it if they
   const own = await standin();
   t.after(own.stop);
   const fleet = new Fleet();
-  const [undone, halfway, edited, older] = ["Undone", "Halfway", "Edited", "Older"].map((name) => ({
-    account: "111122223333",
-    region: "eu-west-1",
-    name,
-  }));
+  const [undone, halfway, edited, older] = ["Undone", "Halfway", "Edited", "Older"].map((name) => ref(name));
   const has = { commit: "600dc0de11", subject: "Add the queue", run: "r1", time: new Date() };
   for (const stack of [undone, halfway, edited, older]) fleet.run(stack, 5, { result: "FAILED" }, { stateEtag: fleet.state(stack) });
   fleet.record(undone, fleet.state(undone), { has });
@@ -246,7 +237,7 @@ test("the list and a stack's page name the commit that runs, and mark it if they
   fleet.record(edited, "an earlier state", { has });
 
   await visit(browser, await own.tell(fleet), async (page) => {
-    await page.locator('.stacks[aria-busy="false"]').waitFor();
+    await complete(page);
     /** @param {string} name */
     const commitOf = (name) => page.locator(".stacks tr", { hasText: name }).locator("td:nth-child(5)").innerText();
     assert.equal(await commitOf("Undone"), "600dc0de Add the queue");
