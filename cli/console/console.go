@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -49,8 +50,6 @@ type Options struct {
 	AllowActions bool
 	Caller       string
 	Reader       diagnosis.Reader
-	// Checkout is a directory of the app's git repository, in which the subjects of commits are looked up. It may be "".
-	Checkout string
 	// NextLink, if set, is called with a new sign-in link each time the previous one is used.
 	NextLink func(link string)
 }
@@ -68,7 +67,7 @@ type Server struct {
 	stacks     lruCache[watchedStack]
 	home       home
 	accounts   stackstate.AccountCache
-	commits    commits
+	records    deployed.Cache
 	lastChange lastChange
 	// history is the run log, with the runs of --direct that a page has needed.
 	history *runchanges.History
@@ -78,7 +77,6 @@ type Server struct {
 func New(p plane.Plane, o Options) *Server {
 	s := &Server{options: o, plane: p, can: p.Capabilities(), keys: newKeys(), routes: http.NewServeMux()}
 	s.runs.capacity, s.stacks.capacity, s.rollouts.capacity = 8, 8, 2*rolloutsListed
-	s.commits.dir = o.Checkout
 	s.history = runchanges.NewHistory(p)
 	s.routes.Handle("GET /", page())
 	s.routes.Handle("POST /api/session", jsonHandler(s.signIn))

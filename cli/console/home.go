@@ -103,24 +103,12 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 	}
 	out.Stacks, out.Runs = s.summarize(h)
 	out.Limited = h.limited
-	if !fresh {
-		s.commits.describe(ctx, lastDeploys(out.Stacks))
-	}
 	body, err := json.Marshal(out)
 	if out.Digest = fmt.Sprintf("%x", sha256.Sum256(body)); out.Digest == r.URL.Query().Get("have") {
 		out.Stacks = nil
 		out.Runs = nil
 	}
 	return out, err
-}
-
-func lastDeploys(rows []row) (list []*heading) {
-	for _, r := range rows {
-		if r.Last != nil {
-			list = append(list, r.Last)
-		}
-	}
-	return list
 }
 
 // poll rereads the unfinished runs. It also reads new runs, newest first, until it reaches a run that is already cached.

@@ -169,7 +169,4 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 			n.Ops = append(n.Ops, sent)
 		}
 	}
-	if len(n.Runs) > 0 {
-		s.commits.describe(ctx, []*heading{&n.Runs[0]})
-	}
 }

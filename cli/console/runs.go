@@ -205,7 +205,6 @@ func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error
 	if more && len(list) == 0 {
 		return s.runsAmong(ctx, 4*limit, all)
 	}
-	s.commits.describe(ctx, list)
 	return map[string]any{"runs": list, "more": more, "now": s.now()}, nil
 }
 

@@ -113,11 +113,6 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 			out.Problems = append(out.Problems, errorText(err))
 		}
 	}
-	runs := lastDeploys([]row{*out.Row})
-	for i := range out.History {
-		runs = append(runs, &out.History[i])
-	}
-	s.commits.describe(ctx, runs)
 	body, err := json.Marshal(out)
 	if out.Digest = fmt.Sprintf("%x", sha256.Sum256(body)); out.Digest == r.URL.Query().Get("have") {
 		out = stackPage{Digest: out.Digest}

@@ -25,7 +25,9 @@ func (s *Server) view(ctx context.Context, q stackview.Query) (stackview.Respons
 		return s.can.Queries.View(ctx, q)
 	}
 	states := s.plane.States()
-	return stackview.Reader{States: states, Log: s.plane.Log(), Objects: states.Objects, Plans: s.plane.PlanViews, Accounts: &s.accounts}.Read(ctx, q)
+	return stackview.Reader{
+		States: states, Log: s.plane.Log(), Objects: states.Objects, Plans: s.plane.PlanViews, Accounts: &s.accounts, Records: &s.records,
+	}.Read(ctx, q)
 }
 
 // cachedQuery describes the console's latest query for data about stacks. It holds the time of the query, the number of runs that had

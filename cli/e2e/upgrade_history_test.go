@@ -4,13 +4,18 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"os"
 	"reflect"
+	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -76,7 +81,30 @@ func (u *upgrade) historyIsReadable() {
 		}
 	})
 	u.run("events rolled-back", "Second")
+	u.versionsAreNotConfirmed()
 	u.run("rollout list", "WAITING")
+}
+
+// versionsAreNotConfirmed checks the board of a release that has not recorded what stacks run. It has each deployed version, with that mark.
+func (u *upgrade) versionsAreNotConfirmed() {
+	if !u.since("0.3.0") || u.since("0.12.0") {
+		return
+	}
+
+	var listed []versions.Deployed
+	u.check(json.Unmarshal([]byte(u.run("rollout list --versions --json")), &listed))
+	listed = slices.DeleteFunc(listed, func(d versions.Deployed) bool { return d.Status != versions.StatusDeployed })
+	if len(listed) == 0 {
+		u.Fatal("the release's data has no deployed version")
+	}
+
+	_, board, _ := strings.Cut(u.run("rollout list"), "\nSTACKS  ")
+	for _, d := range listed {
+		name := cmp.Or(d.Commit[:min(len(d.Commit), 8)], d.Version)
+		if !regexp.MustCompile(name + `( \(…\d+\))?  [\w ]+, (not confirmed|locked)`).MatchString(board) {
+			u.Errorf("the board does not mark version %s of %s:\n%s", name, d.Stacks, board)
+		}
+	}
 }
 
 // wantSameJSON checks that decoding a stored JSON document has lost nothing. It encodes the decoded value again, and compares each of the

@@ -233,7 +233,7 @@ func serve(ctx context.Context, allowActions bool, teamPrefix string) error {
 		s.team = newTeam(p, teamPrefix)
 	}
 	s.request.Store(&spec.Review{})
-	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS", AllowActions: allowActions, Checkout: "."})
+	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS", AllowActions: allowActions})
 	go func() { log.Fatal(server.Serve(ctx, listener)) }()
 	fmt.Println(server.Link(""))
 	for instructions := json.NewDecoder(os.Stdin); ; {

@@ -33,11 +33,26 @@ type Grant struct {
 	// a has only the sender's rules, and approvers has the rules of everybody who may approve rollouts.
 	a         uploadAdmission
 	approvers []Rule
+	// reviewed has the rules whose approval names the sender.
+	reviewed Policy
 }
 
 // Grant returns what the admission policy allows the principal who uploaded a command for a rollout (a staged deploy to several
 // environments). key is the S3 key of that upload. Grant fails if no rule of the policy matches the principal.
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
+	g, err := d.GrantOrApprover(ctx, key)
+	if err == nil {
+		err = g.CheckHasRule()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return g, nil
+}
+
+// GrantOrApprover is like Grant, but also accepts a principal without a rule whom a rule names as an approver. That principal may only
+// see the stacks that it approves, so everything else needs CheckHasRule first.
+func (d *Desk) GrantOrApprover(ctx context.Context, key string) (*Grant, error) {
 	p, ok := parseUploadKey(key)
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
 		return nil, rejection("invalid_submission", "the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
@@ -68,12 +83,32 @@ func (d *Desk) grant(ctx context.Context, key string, p parsedKey) (*Grant, erro
 		return nil, err
 	}
 	approvers := slices.DeleteFunc(slices.Clone(policy.Rules), func(r Rule) bool { return len(r.Principals) == 0 || !r.Lists(CommandApprove) })
+	reviewed := slices.DeleteFunc(slices.Clone(policy.Rules), func(r Rule) bool {
+		return p.who.Principal == "" || r.Approval == nil || !matches(r.Approval.By, p.who.Principal)
+	})
 	policy.Rules = slices.DeleteFunc(policy.Rules, func(r Rule) bool { return !r.matchesCaller(p.who) })
-	g := &Grant{uploadAdmission{admitter: d, policy: policy, ref: execution.UploadRef{Key: key}, uploadKey: p}, approvers}
-	if len(policy.Rules) == 0 {
-		return nil, g.denied("no rule of this control plane's policy is for " + p.who.String())
+
+	g := &Grant{
+		a:         uploadAdmission{admitter: d, policy: policy, ref: execution.UploadRef{Key: key}, uploadKey: p},
+		approvers: approvers, reviewed: Policy{Rules: reviewed},
+	}
+	if err := g.CheckHasRule(); err != nil && len(reviewed) == 0 {
+		return nil, err
 	}
 	return g, nil
+}
+
+// CheckHasRule returns an error unless a rule of the policy is for g's caller.
+func (g *Grant) CheckHasRule() error {
+	if len(g.a.policy.Rules) == 0 {
+		return g.denied("no rule of this control plane's policy is for " + g.a.uploadKey.who.String())
+	}
+	return nil
+}
+
+// Approves reports whether a rule for the stack names g's caller as an approver.
+func (g *Grant) Approves(stack addrs.StackRef) bool {
+	return g.reviewed.namesApprover(Ask{Who: g.a.uploadKey.who, Stack: stack, Own: g.a.admitter.Account})
 }
 
 func (g *Grant) denied(why string) error {

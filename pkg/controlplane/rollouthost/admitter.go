@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -34,6 +35,8 @@ const maxSkew = 15 * time.Minute
 type Admitter struct {
 	Engine    *durable.Engine
 	Admission *admission.Desk
+	// Records lets the board skip the records that an earlier invocation has read. It may be nil.
+	Records *deployed.Cache
 }
 
 // Do performs the action that the payload specifies. It skips an uploaded message that was already handled, which it recognizes by the
@@ -57,12 +60,18 @@ func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
 }
 
 func (d Admitter) admit(ctx context.Context, key string) error {
-	grant, err := d.Admission.Grant(ctx, key)
+	grant, err := d.Admission.GrantOrApprover(ctx, key)
 	if err != nil {
 		return err
 	}
+
 	var m spec.Message
-	switch err = grant.Read(ctx, &m); {
+	err = grant.Read(ctx, &m)
+	if m.Query != spec.QueryBoard {
+		err = cmp.Or(grant.CheckHasRule(), err)
+	}
+
+	switch {
 	case err != nil:
 	case m.Version != spec.Documents.Newest:
 		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, spec.Documents.Newest))

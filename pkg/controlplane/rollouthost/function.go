@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -48,7 +49,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Ad
 	p.Engine.Admission = uploads
 	clients := &accounts.Accounts{Base: cfg, Own: env.Account()}
 	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
-	return Admitter{Admission: uploads, Engine: &durable.Engine{
+	return Admitter{Admission: uploads, Records: &deployed.Cache{}, Engine: &durable.Engine{
 		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,
 		Notify:     func(ctx context.Context, notice announce.Notice) { p.AnnounceApproval(ctx, cfg, notice) },
 		Finished:   func(ctx context.Context, outcome announce.Outcome) { p.AnnounceOutcome(ctx, cfg, outcome) },

@@ -4,14 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -134,6 +138,69 @@ func TestTheBoardOfATeamAndOfAnAuditor(t *testing.T) {
 	p.must(p.retryOrRevert(mallory, &spec.Retry{Of: hers.id}, nil))
 	p.follow().wantStatus("SUCCEEDED")
 	p.wantBoard(p.boardOf(p.caller(mallory)), herStaging, "[hers] production: "+hers.id)
+}
+
+func TestAnApproverWithoutARuleGetsOnlyTheBoardOfTheStacksThatItApproves(t *testing.T) {
+	const reviewer = "AIDAREVIEWER"
+	p := newPipeline(t, false)
+	first := p.order.ID
+	p.teamsPolicy()
+	m := p.merge("next", toStaging, toProduction)
+	p.mergeHers().wantStatus("SUCCEEDED")
+	p.policy(strings.Replace(mergeRules, `"by":[`, `"by":["`+reviewer+`",`, 1))
+
+	p.wantBoard(p.boardOf(p.caller(reviewer)),
+		"[web-app] production: "+first+"; "+m.id+" waits for an approval slipway runs approve "+m.launched[0].RunID)
+
+	_, versionsErr := p.caller(reviewer).Capabilities().RolloutQueries.Versions(p.ctx)
+	_, strangerErr := p.caller("AIDASTRANGER").Capabilities().RolloutQueries.Board(p.ctx)
+	for what, err := range map[string]error{
+		"the approver's query for versions": versionsErr,
+		"the approver's revert":             p.retryOrRevert(reviewer, nil, &spec.Revert{Environments: []string{"production"}}),
+		"a stranger's query for the board":  strangerErr,
+	} {
+		if err == nil || !strings.Contains(err.Error(), "no rule of this control plane's policy is for") {
+			t.Errorf("%s has ended with %v, want a denial", what, err)
+		}
+	}
+}
+
+func TestARevertThatWaitsOrIsRejectedLeavesTheRunningVersionUnmarked(t *testing.T) {
+	p := newPipeline(t, false)
+	second := p.merge("second", toStaging, toProduction)
+	second.approve()
+	staging := "[web-app] staging: " + second.id
+	production := "[web-app] production: " + second.id
+
+	p.must(p.retryOrRevert(ann, nil, &spec.Revert{Environments: []string{"production"}}))
+	revert := p.follow()
+	p.wantBoard(p.boardOf(p.caller(ann)), staging, production+"; a revert waits for an approval slipway runs approve "+revert.launched[0].RunID)
+
+	p.must(revert.review(decision.Reject))
+	revert.advance()
+	p.wantBoard(p.boardOf(p.caller(ann)), staging, production+"; a revert was rejected")
+
+	third := p.merge("third", toProduction)
+	p.must(third.review(decision.Reject))
+	third.advance()
+	p.wantBoard(p.boardOf(p.caller(ann)), staging, production+"; "+third.id+" was rejected")
+}
+
+func TestAStacksDetailsHaveItsRecordAndItsFreezes(t *testing.T) {
+	p := newPipeline(t, false)
+	p.teamsPolicy(comingFreeze, endedFreeze, herFreeze)
+	stack := p.order.Targets()[slices.IndexFunc(p.order.Targets(), func(t spec.Target) bool { return t.Environment == "production" })].Place
+
+	response, err := p.caller(ann).Capabilities().Queries.View(p.ctx, stackview.Query{Subject: stackview.Details, Stacks: []addrs.StackRef{stack}})
+	p.must(err)
+
+	if got := response.Details.Record.Has.Version; got != p.order.ID {
+		t.Errorf("the stack runs version %s, want %s", got, p.order.ID)
+	}
+	const want = `[{"reason":"the winter sale","from":"2998-01-01T00:00:00Z","until":"2999-01-01T00:00:00Z","current":false}]`
+	if got := strings.TrimSpace(string(toJSON(t, response.Details.Freezes))); got != want {
+		t.Errorf("the freezes are %s, want %s", got, want)
+	}
 }
 
 func TestTheBoardAdvisesNoApprovalThatAFreezeWouldRefuse(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	stackrecord "github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -43,12 +43,12 @@ type Entry struct {
 	Lock    *Lock    `json:"lock,omitempty"`
 	Problem *Problem `json:"problem,omitempty"`
 	// Record says what the stack runs. It lacks the app's first stack, which the caller may not be allowed to see.
-	Record *stackrecord.Record `json:"record,omitempty"`
+	Record *deployed.Record `json:"record,omitempty"`
 	// Freezes are the stack's current and coming freezes. Only a control plane's response to a Details query has them.
 	Freezes []freeze.Notice `json:"freezes,omitempty"`
 }
 
-func (e *Entry) setRecord(record *stackrecord.Record) {
+func (e *Entry) setRecord(record *deployed.Record) {
 	if record != nil {
 		e.Record = new(*record)
 		e.Record.App = addrs.StackRef{}
@@ -79,8 +79,8 @@ func entryOf(l stackstate.Listed) Entry {
 }
 
 func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, complete bool, err error) {
-	store := stackrecord.Store{States: r.bucket()}
-	var records map[string]*stackrecord.Record
+	store := deployed.Store{States: r.bucket(), Cache: r.Records}
+	var records map[string]*deployed.Record
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
 		records, err = store.Records(ctx)

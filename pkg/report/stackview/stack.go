@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -90,6 +91,9 @@ func (r Reader) details(ctx context.Context, ref addrs.StackRef) (*Stack, error)
 	}
 	s := &Stack{Entry: Entry{StackRef: ref}, Values: rights.Values}
 	s.readWithNestedStacks(ctx, files)
+	if record, err := (deployed.Store{States: r.bucket()}).Record(ctx, files.StackRef); s.note(err) {
+		s.setRecord(record)
+	}
 	if index, _, err := files.LoadDeployments(ctx); s.note(err) {
 		for _, run := range index.Runs {
 			run.Extra = nil
@@ -109,15 +113,15 @@ func (r Reader) details(ctx context.Context, ref addrs.StackRef) (*Stack, error)
 	if s.Modified.IsZero() {
 		s.Modified = time.UnixMilli(rec.LastModified).UTC()
 	}
-	deployed, err := r.deployedWith(ctx, files, rec)
+	last, err := r.deployedWith(ctx, files, rec)
 	complete := s.note(err)
-	if p := deployed.generation.TerminationProtection; p != nil {
+	if p := last.generation.TerminationProtection; p != nil {
 		s.Protected = *p
 	}
-	declared := cmp.Or(deployed.template, &template.Template{})
-	s.Description, s.Resources, s.Parameters = declared.Description, resourcesOf(rec), parametersOf(deployed.generation, declared)
+	declared := cmp.Or(last.template, &template.Template{})
+	s.Description, s.Resources, s.Parameters = declared.Description, resourcesOf(rec), parametersOf(last.generation, declared)
 	if complete {
-		s.nameResources(rec.Orphans, deployed.cleanup)
+		s.nameResources(rec.Orphans, last.cleanup)
 	}
 	s.Outputs, s.Exports = outputsOf(rec, declared)
 	for _, i := range rec.Imports {

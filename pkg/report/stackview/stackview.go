@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -116,6 +117,8 @@ type Reader struct {
 	Caller string
 	// Accounts caches the account that each state file belongs to. It may be nil.
 	Accounts *stackstate.AccountCache
+	// Records caches what the stacks run. It may be nil.
+	Records *deployed.Cache
 }
 
 // Read responds to a query. If the query is invalid or not allowed, the error is diag.Diagnostics.

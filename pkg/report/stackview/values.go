@@ -30,16 +30,16 @@ import (
 // plainName matches the digests and run IDs that are safe to use in an object key.
 var plainName = lazy.Regexp(`^[\w-]{1,100}$`)
 
-// deployed holds the template and the parameters with which a stack was last deployed. It is empty if a tool other than Slipway wrote the
+// lastDeploy holds the template and the parameters with which a stack was last deployed. It is empty if a tool other than Slipway wrote the
 // stack's state. The template field is nil if the stored template has been deleted.
-type deployed struct {
+type lastDeploy struct {
 	generation state.Generation
 	template   *template.Template
 	// cleanup has the old resources that await deletion, whichever tool wrote the state.
 	cleanup []state.OldHalf
 }
 
-func (r Reader) deployedWith(ctx context.Context, files stackstate.Files, rec *state.Record) (d deployed, err error) {
+func (r Reader) deployedWith(ctx context.Context, files stackstate.Files, rec *state.Record) (d lastDeploy, err error) {
 	sidecar, _, err := files.LoadSidecar(ctx)
 	if err != nil && !state.IsNotFound(err) {
 		return d, err

@@ -230,7 +230,9 @@ func (f followed) noteReverts(found map[string]Activity) {
 		case e.Type == eventlog.RevertFailed && lastWord(e.Data.Reason) == codes.RevertNotApproved:
 			found[name] = Activity{Standing: standing.Rejected, Text: subject + "was not approved"}
 		case e.Type == eventlog.RevertFailed:
-			found[name] = Activity{Standing: standing.Failed, Text: subject + "has failed"}
+			a := failedFor(e.Data.Reason)
+			a.Text = subject + a.Text
+			found[name] = a
 		case e.Type == eventlog.RevertSucceeded && !f.isRevert():
 			found[name] = Activity{Standing: standing.Failed, Text: "has failed, and was reverted"}
 		}

@@ -197,15 +197,9 @@ func (e *Engine) openOrders(ctx context.Context) ([]*spec.Order, error) {
 	if err != nil {
 		return nil, err
 	}
-	var open []*spec.Order
-	for _, info := range infos {
-		o, err := e.Order(ctx, strings.TrimPrefix(info.Key, openPrefix))
-		if err != nil {
-			return nil, err
-		}
-		open = append(open, o)
-	}
-	return open, nil
+	return parallel.Map(infos, func(info objectstore.Info) (*spec.Order, error) {
+		return e.Order(ctx, strings.TrimPrefix(info.Key, openPrefix))
+	})
 }
 
 // recordsIn returns the version records of all stacks that the rollout has in the given environment.
