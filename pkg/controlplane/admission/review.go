@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -112,6 +113,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	asked.Warnings = append(withoutFreezes(asked.Warnings), stale...)
 	if decision.Verdict == "" {
 		asked.Warnings = append(asked.Warnings, approvalFrozen(diag.Warning, sub.Run, frozen)...)
+		asked.Actions = standing.OnlyReject(approvalFrozen(diag.Error, sub.Run, frozen))
 	}
 	return asked, nil
 }

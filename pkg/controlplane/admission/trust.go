@@ -155,12 +155,12 @@ func (t *trial) judge(ctx context.Context, c assettrust.Case, use request.AssetU
 	return d.judge(ctx)
 }
 
-// standing says how a stack regards one content of a record.
-type standing int
+// trustLevel says how a stack regards one content of a record.
+type trustLevel int
 
 const (
 	// foreign content is accepted only if the caller has the same.
-	foreign standing = iota
+	foreign trustLevel = iota
 	// trusted content is from a caller whose assets the policy lets the deploy use.
 	trusted
 	// familiar content is from the caller, or the stack uses it already.
@@ -169,14 +169,14 @@ const (
 
 func (d destination) judge(ctx context.Context) (finding, error) {
 	digests := d.record.Digests()
-	standings := map[string]standing{}
+	levels := map[string]trustLevel{}
 	inDoubt := false
 	for _, digest := range digests {
-		s, err := d.standingOf(ctx, digest)
+		s, err := d.trustLevelOf(ctx, digest)
 		if err != nil {
 			return finding{}, err
 		}
-		standings[digest] = s
+		levels[digest] = s
 		inDoubt = inDoubt || s == foreign || (s == trusted && d.hasApprover())
 	}
 	if !inDoubt {
@@ -189,10 +189,10 @@ func (d destination) judge(ctx context.Context) (finding, error) {
 	digests = mayBeStored(d.record, stored)
 	var all finding
 	for _, digest := range digests {
-		if standings[digest] == familiar || (standings[digest] == trusted && !d.hasApprover()) {
+		if levels[digest] == familiar || (levels[digest] == trusted && !d.hasApprover()) {
 			continue
 		}
-		f, err := d.compare(digest, standings[digest], stored)
+		f, err := d.compare(digest, levels[digest], stored)
 		if err != nil || f.diags.HasErrors() {
 			return f, err
 		}
@@ -202,7 +202,7 @@ func (d destination) judge(ctx context.Context) (finding, error) {
 	return all, d.noteAcceptance(ctx, digests)
 }
 
-func (d destination) standingOf(ctx context.Context, digest string) (standing, error) {
+func (d destination) trustLevelOf(ctx context.Context, digest string) (trustLevel, error) {
 	publishers := d.record.Publishers(digest)
 	if slices.ContainsFunc(publishers, func(who string) bool { return slices.Contains(d.senders, who) }) {
 		return familiar, nil
@@ -285,7 +285,7 @@ func (d destination) stored() (assettrust.Stored, error) {
 }
 
 // compare judges content of another caller that may be stored, by the source that this caller has sent.
-func (d destination) compare(digest string, s standing, stored assettrust.Stored) (finding, error) {
+func (d destination) compare(digest string, s trustLevel, stored assettrust.Stored) (finding, error) {
 	var source string
 	err := errNoSource
 	sent := d.sources[d.use.ID]

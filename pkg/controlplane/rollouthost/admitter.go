@@ -113,10 +113,7 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 	case spec.QueryLatest:
 		response, err = d.Engine.Latest(ctx, grant.Covers)
 	case spec.QueryPlans:
-		response, err = d.Engine.Plans(ctx, m.Rollout, func(stack addrs.StackRef) bool {
-			return grant.Stack(admission.Ask{Command: admission.CommandApprove, Stack: stack}) == nil ||
-				grant.Stack(admission.Ask{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Stack: stack}) == nil
-		})
+		response, err = d.review(ctx, grant, m.Rollout)
 	default:
 		err = unreadable("its query is not known")
 	}
@@ -130,6 +127,28 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 
 	req := request.Request{RunID: strings.TrimSuffix(path.Base(key), ".json"), Admitted: request.Admitted{From: key}}
 	return d.Admission.Reports.Finished(ctx, req, request.TaskReport{Body: body})
+}
+
+// review returns a rollout's open approval request, as a caller may see and decide it.
+func (d Admitter) review(ctx context.Context, grant *admission.Grant, id string) (spec.Review, error) {
+	review, err := d.Engine.Plans(ctx, id, func(stack addrs.StackRef) bool {
+		return grant.Stack(admission.Ask{Command: admission.CommandApprove, Stack: stack}) == nil ||
+			grant.Stack(admission.Ask{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Stack: stack}) == nil
+	})
+	if err != nil || review.Reply == "" {
+		return review, err
+	}
+
+	err = d.authorize(ctx, grant, id, admission.Ask{Command: admission.CommandApprove})
+	denied, isDenial := errors.AsType[diag.Diagnostics](err)
+	if !isDenial {
+		return review, err
+	}
+
+	// A reason that binds every approver comes first, so that the caller does not ask one in vain.
+	review.Actions.CannotApprove = cmp.Or(review.Actions.CannotApprove, &denied[0])
+	review.Actions.CannotReject = cmp.Or(review.Actions.CannotReject, &denied[0])
+	return review, nil
 }
 
 func unreadable(why string) error {

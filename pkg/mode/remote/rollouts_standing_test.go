@@ -7,6 +7,7 @@ import (
 
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 )
@@ -125,4 +126,30 @@ func TestARequesterWhomAFreezeExceptsCanBeApproved(t *testing.T) {
 	p.must(m.approveStep())
 
 	m.wantStanding(standing.Succeeded)
+}
+
+func TestACallerWithoutTheRightIsOfferedNoDecision(t *testing.T) {
+	p := newPipeline(t, false)
+	m := p.merge("next", askFirst, toStaging)
+
+	for _, approve := range []bool{true, false} {
+		if err := m.actionsOf(ann).Check(approve); !codes.InError(err, codes.NotAdmitted) {
+			t.Errorf("with approve=%t, the requester's decision gets %v", approve, err)
+		}
+	}
+
+	p.freeze(stagingAccount)
+	p.refused(m.actionsOf(ann).Check(true), "the winter sale")
+}
+
+func TestTheReviewOfARunSaysThatAFreezeRefusesItsApproval(t *testing.T) {
+	p := newPipeline(t, false)
+	m := p.merge("next", toProduction)
+	p.freeze(productionAccount)
+
+	asked, err := p.as(boss).Capabilities().Queries.Review(p.ctx, m.launched[0].RunID, "", decision.Decision{})
+	p.must(err)
+
+	p.refused(asked.Actions.Check(true), "the winter sale")
+	p.must(asked.Actions.Check(false))
 }
