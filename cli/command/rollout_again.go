@@ -72,7 +72,8 @@ func newRolloutRevert(inv *invocation) *cobra.Command {
 		Long: `Revert deploys the version that an environment had before its current one, with that version's parameters. It does not run
 the app. The revert is a rollout of its own. It uses that version's retained resources and SSM values again. It waits for
 "slipway runs approve" if it may lose data, can't restore something, or discards a deploy that no rollout made.
-"slipway rollout list --versions" shows the versions.
+If such a deploy has overwritten the current version, the revert returns to that version. "slipway rollout list --versions"
+shows the versions.
 
 To roll back a single failed deploy, use "slipway rollback".`,
 		Example: `  slipway rollout revert production --local
