@@ -42,6 +42,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	switch command {
 	case tasks.Approve:
 		response, err = a.review(ctx, sub)
+		err = a.recorded(ctx, sub, err)
 		if sub.Decision != nil && sub.Decision.Verdict != "" {
 			changed = sub.Run
 		}
@@ -109,7 +110,7 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref execution.Upl
 	for _, stack := range stacks {
 		ask := Ask{Who: a.uploadKey.who, Command: runlog.CommandCancel, Of: of.Command, Stack: stack, Own: d.Account}
 		if _, no := a.policy.Decide(ask); no != nil {
-			return "", "", unknown
+			return "", "", a.recorded(ctx, sub, unknown)
 		}
 	}
 	return sub.Run, a.caller(sub.Caller), nil

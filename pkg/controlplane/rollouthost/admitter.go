@@ -56,7 +56,15 @@ func (d Admitter) Do(ctx context.Context, in durable.Input) (any, error) {
 	if err := d.admit(ctx, in.Upload); err != nil && !errors.As(err, &receipt.Refusal) {
 		return nil, err
 	}
-	return struct{}{}, log.PutReceipt(ctx, in.Upload, receipt)
+
+	var next recording
+	if receipt.Refusal != nil {
+		var err error
+		if next, err = d.recordRefusal(ctx, in.Upload, receipt.Refusal); err != nil {
+			return nil, err
+		}
+	}
+	return next, log.PutReceipt(ctx, in.Upload, receipt)
 }
 
 func (d Admitter) admit(ctx context.Context, key string) error {

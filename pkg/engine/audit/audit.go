@@ -38,6 +38,13 @@ const PolicyPut runlog.Command = "policy-put"
 // RolloutStep is the command in the record of a rollout's refused or rejected step that neither deploys nor destroys, such as a probe.
 const RolloutStep runlog.Command = "rollout-step"
 
+// These are the commands in the record of a rollout that was refused before it began.
+const (
+	Rollout       runlog.Command = "rollout"
+	RolloutRetry  runlog.Command = "rollout-retry"
+	RolloutRevert runlog.Command = "rollout-revert"
+)
+
 // MaxStacks limits how many stacks a record names. The record must fit in one DynamoDB item, together with the run's status. No deployed
 // stack goes unrecorded, because the work on each stack is also logged as a separate run.
 const MaxStacks = 500

@@ -42,6 +42,16 @@ type Queries interface {
 	Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (changed string, err error)
 }
 
+// Denial is the refusal of a query or a cancellation that the audit trail has to record. Other refusals of those may come before the
+// upload was found, and so before it has proved its caller.
+type Denial struct {
+	Audit *runlog.Audit
+	Err   error
+}
+
+func (d *Denial) Error() string { return d.Err.Error() }
+func (d *Denial) Unwrap() error { return d.Err }
+
 // runIDPattern matches every run ID. See NewRunID.
 var runIDPattern = lazy.Regexp("^" + layout.RunIDForm + "$")
 
@@ -231,6 +241,10 @@ func (e *Engine) refuseUpload(ctx context.Context, h runlog.Header, why error) (
 	if !errors.As(why, &diags) {
 		return step.Step{}, why
 	}
+	if denial, ok := errors.AsType[*Denial](why); ok {
+		h.Audit = denial.Audit
+	}
+
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	return e.refuse(ctx, h, diags.WithCode(codes.NotAdmitted))
 }
@@ -257,10 +271,6 @@ func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload proven
 // answerQuery responds to a query, and wakes the run that it has changed.
 func (e *Engine) answerQuery(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	changed, err := e.Queries.Answer(ctx, h.RunID, h.Command, upload.UploadRef)
-	if codes.InError(err, codes.Frozen) {
-		// The audit trail gets this refusal. Another one may come before the upload was found, and so before it has proved its caller.
-		h.Audit = &runlog.Audit{Principal: upload.caller}
-	}
 	if err != nil {
 		return e.refuseUpload(ctx, h, err)
 	}

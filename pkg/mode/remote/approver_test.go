@@ -29,8 +29,8 @@ const (
 
 var inProduction = []addrs.StackRef{{Account: productionAccount, Region: "eu-west-1", Name: "web-app"}}
 
-// mergeCommit is merge for a commit of the repository.
-func (p *pipeline) mergeCommit(commit, subject, message string, steps ...string) *merge {
+// mergeClaiming is merge for a commit of the repository.
+func (p *pipeline) mergeClaiming(commit, subject, message string, steps ...string) *merge {
 	p.Helper()
 	p.order.Origin = spec.Origin{Commit: commit, Subject: subject, Message: message, SourceURL: repository + "/actions/runs/7"}
 	return p.merge(commit[:7], steps...)
@@ -39,7 +39,7 @@ func (p *pipeline) mergeCommit(commit, subject, message string, steps ...string)
 // newPipelineAt returns a pipeline whose production runs oldCommit.
 func newPipelineAt(t *testing.T) *pipeline {
 	p := newPipeline(t, false)
-	m := p.mergeCommit(oldCommit, "old "+markup, "", toProduction)
+	m := p.mergeClaiming(oldCommit, "old "+markup, "", toProduction)
 	m.approve()
 	m.wantStatus("SUCCEEDED")
 	return p
@@ -70,7 +70,7 @@ func wantRunning(t *testing.T, got []decision.Running, want ...decision.Running)
 func TestTheApproverOfARunSeesBothCommitsAndTheMessage(t *testing.T) {
 	p := newPipelineAt(t)
 
-	m := p.mergeCommit(newCommit, "new "+markup, markup, toProduction)
+	m := p.mergeClaiming(newCommit, "new "+markup, markup, toProduction)
 
 	wantRunning(t, m.shownRun().Running, decision.Running{Stacks: inProduction, Commit: oldCommit, Subject: "old " + markupKept, CompareURL: comparison})
 	h, err := p.plane.Log().Header(p.ctx, m.launched[0].RunID)
@@ -95,7 +95,7 @@ func TestTheApproverOfARunSeesBothCommitsAndTheMessage(t *testing.T) {
 
 func TestTheApproverOfARolloutSeesWhatRunsAtEachReview(t *testing.T) {
 	p := newPipeline(t, false)
-	m := p.mergeCommit(newCommit, markup, markup, approval, toProduction)
+	m := p.mergeClaiming(newCommit, markup, markup, approval, toProduction)
 
 	review := m.shownTo(boss)
 	if review.Message != markupKept {
@@ -107,7 +107,7 @@ func TestTheApproverOfARolloutSeesWhatRunsAtEachReview(t *testing.T) {
 	wantRunning(t, review.Plans[0].Running, decision.Running{Stacks: inProduction, Note: "no commit is recorded"})
 
 	p.policy(rules)
-	p.mergeCommit(oldCommit, "hotfix", "", toProduction).wantStatus("SUCCEEDED")
+	p.mergeClaiming(oldCommit, "hotfix", "", toProduction).wantStatus("SUCCEEDED")
 
 	wantRunning(t, m.shownTo(boss).Plans[0].Running, decision.Running{Stacks: inProduction, Commit: oldCommit, Subject: "hotfix", CompareURL: comparison})
 	wantRunning(t, m.shownTo(mallory).Plans[0].Running)
@@ -115,7 +115,7 @@ func TestTheApproverOfARolloutSeesWhatRunsAtEachReview(t *testing.T) {
 
 func TestTheLinkOfARevertListsTheCommitsThatItRemoves(t *testing.T) {
 	p := newPipelineAt(t)
-	merged := p.mergeCommit(newCommit, "new", "ship it", toProduction)
+	merged := p.mergeClaiming(newCommit, "new", "ship it", toProduction)
 	merged.approve()
 	merged.wantStatus("SUCCEEDED")
 	running := decision.Running{Stacks: inProduction, Commit: newCommit, Subject: "new", CompareURL: comparison}
