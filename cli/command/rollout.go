@@ -140,6 +140,7 @@ func readPlans(ctx context.Context, p plane.Plane, r *views.RolloutDocument) err
 	request, err := p.Capabilities().RolloutQueries.Plans(ctx, r.ID)
 	if err == nil && request.Reply == r.Approval.Reply {
 		r.Plans = request.Plans
+		r.Message = request.Message
 		r.Reverted = request.Reverted
 	}
 	return err

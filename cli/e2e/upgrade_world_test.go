@@ -191,15 +191,19 @@ func (u *upgrade) runDetached(_ context.Context, id string) (<-chan struct{}, er
 }
 
 func (u *upgrade) try(line string) (code int, stdout, stderr string) {
-	var out, errs strings.Builder
 	variables := map[releases.Mode]map[string]string{releases.Local: {"SLIPWAY_LOCAL": "1"}, releases.Direct: {"SLIPWAY_DIRECT": "1"}}[u.mode]
+	return u.tryArgs(variables, strings.Fields(line))
+}
+
+func (u *upgrade) tryArgs(variables map[string]string, args []string) (code int, stdout, stderr string) {
+	var out, errs strings.Builder
 	env := &command.Environment{
 		Streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
 		Getenv:  func(name string) string { return variables[name] }, Clock: u.clock, Open: u.open,
 	}
 	ctx, cancel := context.WithTimeout(u.Context(), 20*time.Minute)
 	defer cancel()
-	code = command.Run(ctx, env, strings.Fields(line))
+	code = command.Run(ctx, env, args)
 	return code, out.String(), errs.String()
 }
 

@@ -27,6 +27,8 @@ type ReviewDocument struct {
 	Status  string        `json:"status"`
 	Expires time.Time     `json:"expires"`
 	Audit   *runlog.Audit `json:"audit,omitempty"`
+	// Running has the commits that the stacks run now. Audit has the requested one.
+	Running []approval.Running `json:"running,omitempty"`
 	// Unreviewed are the stacks that still need an approval.
 	Unreviewed []addrs.StackRef `json:"unreviewed,omitempty"`
 	// Plan has the changes to approve, if the command is deploy, destroy or rollback.
@@ -41,7 +43,7 @@ type ReviewDocument struct {
 func NewReviewDocument(h runlog.Header, asked approval.Request) ReviewDocument {
 	d := ReviewDocument{
 		RunID: h.RunID, Command: h.Command, Status: "WAITING", Expires: asked.Expires, Audit: withReviews(h.Audit, asked.Reviews),
-		Unreviewed: asked.Unreviewed(), Plan: asked.Plans, Warnings: asked.Warnings, Report: asked.Task.Body,
+		Unreviewed: asked.Unreviewed(), Plan: asked.Plans, Warnings: asked.Warnings, Report: asked.Task.Body, Running: asked.Running,
 	}
 	if asked.Rejection() != nil {
 		d.Status = "REJECTED"
@@ -64,7 +66,11 @@ func withReviews(a *runlog.Audit, reviews []runlog.Review) *runlog.Audit {
 // Review prints who requested a run, its reviews so far, and the plan that is to be approved with its warnings.
 func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) error {
 	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(NewRunEntry(h).commandName()), formatTime(h.CreatedAt)), 2)
-	printAudit(w, h.Command, withReviews(h.Audit, asked.Reviews))
+	record := withReviews(h.Audit, asked.Reviews)
+	subject := record.Subject
+	record.Subject = "" // It follows, next to that of the running commit.
+	printAudit(w, h.Command, record)
+	printCommits(w, asked.Running, record.Commit, subject)
 	_, _ = fmt.Fprintln(w)
 	s.Names.AddPlans(asked.Plans)
 	ofPlan, stale := asked.SplitWarnings()

@@ -24,6 +24,8 @@ type RolloutDocument struct {
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans that are awaiting approval. In the output of the approve command, they are the plans that were just approved.
 	Plans []spec.Plan `json:"plans,omitempty"`
+	// Message is what the rollout's caller has said with --message. It is set together with the plans.
+	Message string `json:"message,omitempty"`
 	// Reverted lists the environments that were returned to an earlier version while the rollout was waiting for approval. It includes only
 	// environments that the rollout deploys before the approval step.
 	Reverted []string         `json:"reverted,omitempty"`
@@ -126,6 +128,10 @@ func shortCommit(commit string) string {
 
 // RolloutPlans prints a rollout's plans that are awaiting approval, each with its warnings.
 func (s *Streams) RolloutPlans(r *RolloutDocument) {
+	if r.Message != "" {
+		s.Text("")
+		s.Text("Message: %s", Clean(claimedMessage(r.Message)))
+	}
 	for _, p := range r.Plans {
 		title := stepDisplayName(p.Step)
 		if p.Version != "" {
@@ -135,9 +141,7 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		}
 		s.Text("")
 		s.Out.printWrapped(s.Out.palette().bold("Plan for "+Clean(title)), 2)
-		if p.Commit != "" {
-			s.Text("Commit %s", texts.JoinNonEmpty(": ", shortCommit(p.Commit), p.Subject))
-		}
+		printCommits(s.Out, p.Running, p.Commit, p.Subject)
 		if p.SourceURL != "" {
 			s.Text("Source %s", audit.Claimed(p.SourceURL))
 		}
