@@ -157,6 +157,7 @@ async function measureBoard() {
   console.log("\n| apps | usable, ms | of that the query, ms | search, ms | load |\n|---|---|---|---|---|");
   console.log(`| ${[apps, ...[usable, query, filter].map(spread), loadavg()[0].toFixed(1)].join(" | ")} |`);
   figures.push({ name: `${apps} apps: usable, ms`, value: Math.min(...usable), goal: 1000, onlyShown: true });
+  figures.push({ name: `${apps} apps: the query, ms`, value: Math.min(...query), goal: 300, onlyShown: true });
 }
 
 for (const [name, measure] of Object.entries({ runs: measureRuns, stacks: measureStacks, board: measureBoard })) {
