@@ -85,6 +85,9 @@ func convertManual(repo repository) (map[string][]byte, error) {
 			broken = append(broken, err)
 			content = toPythonMarkdown(content)
 		}
+		if isPage(name) && !isSearched(name) {
+			content = append([]byte(unsearched), content...)
+		}
 		files[strings.TrimPrefix(name, manualDir+"/")] = content
 		return nil
 	})
@@ -92,6 +95,15 @@ func convertManual(repo repository) (map[string][]byte, error) {
 }
 
 func isPage(name string) bool { return path.Ext(name) == ".md" }
+
+// unsearched is the front matter that keeps a page out of the site's search.
+const unsearched = "---\nsearch:\n  exclude: true\n---\n\n"
+
+// isSearched reports whether the search finds a page. The pages for maintainers and on older releases have many of the words that users
+// search for, and would come before the guides.
+func isSearched(name string) bool {
+	return !strings.HasPrefix(name, manualDir+"/maintainers/") && name != manualDir+"/reference/older-upgrades.md"
+}
 
 func writeFile(name string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {

@@ -125,3 +125,18 @@ func TestTheCopyHasThePicturesAndNoRemovedPage(t *testing.T) {
 		t.Errorf("the files differ (-want +got):\n%s", diff)
 	}
 }
+
+func TestTheSearchLeavesOutThePagesForMaintainersAndOnOlderReleases(t *testing.T) {
+	for name, wantExcluded := range map[string]bool{
+		"maintainers/testing.md": true, "reference/older-upgrades.md": true, "control-plane/upgrading.md": false, "maintainers/map.svg": false,
+	} {
+		files, err := convertManual(repositoryOf(map[string]string{manualDir + "/" + name: "# Title\n"}))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if excluded := string(files[name]) == unsearched+"# Title\n"; excluded != wantExcluded {
+			t.Errorf("%s is excluded: %t", name, excluded)
+		}
+	}
+}
