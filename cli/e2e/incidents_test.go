@@ -224,6 +224,9 @@ func (in *incident) getOut(version string) {
 
 	c.succeeds()
 	in.wantServing(version)
+	if strings.Contains(c.output.String(), "outside Slipway") {
+		in.Error("the way out takes the work of the stopped deploy for a change by hand")
+	}
 
 	again := in.deploy(version, "--full-wait")
 	again.succeeds()

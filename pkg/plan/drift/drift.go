@@ -101,6 +101,9 @@ const NotReturned = "not returned by AWS"
 // at this time.
 const Withheld = "withheld by AWS"
 
+// notInBaseline is the reason that is shown for a live value of which it is not known whether the resource has always had it.
+const notInBaseline = "not in the baseline"
+
 func (s Subject) shape() shape {
 	t, _ := schema.Lookup(s.ResourceType)
 	if s.extended != nil {
@@ -146,6 +149,20 @@ func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
 
 // compare checks one property for drift. If the property can't be compared, the returned Gap has the reason. Otherwise its Reason is empty.
 func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
+	rest, added := s.splitNewAttributes(name, live[name])
+	if len(added) == 0 {
+		return s.compareKnown(name, live)
+	}
+
+	found, gap := s.compareKnown(name, collections.Merge(live, map[string]any{name: rest}))
+	if gap.Reason == "" {
+		gap = Gap{Reason: notInBaseline, Recordable: true, Actual: tagsLike(added, live[name], nil)}
+	}
+	return found, gap
+}
+
+// compareKnown is compare for a live value without new attributes.
+func (s Subject) compareKnown(name string, live map[string]any) ([]Difference, Gap) {
 	t := s.shape()
 	path := []string{name}
 	before, _ := s.attached(name, s.ObservedProperties[name])
@@ -161,6 +178,8 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 		return nil, Gap{}
 	case s.scaled(name):
 		return nil, Gap{Reason: "set by auto scaling"}
+	case s.isShiftingTraffic(name):
+		return nil, Gap{Reason: "set by a traffic shift"}
 	case s.minorUpgrade(name, live):
 		return nil, Gap{Reason: "set by automatic minor version upgrades"}
 	case s.Unread[name] != "" && (sent == nil || !returned):
@@ -205,7 +224,7 @@ func (s Subject) added(name string, now any) ([]Difference, Gap) {
 		return nil, Gap{Reason: "secret values"}
 	}
 	if !s.knownUnset(name) {
-		return nil, Gap{Reason: "not in the baseline", Recordable: true, Actual: now}
+		return nil, Gap{Reason: notInBaseline, Recordable: true, Actual: now}
 	}
 	return []Difference{{Path: name, Actual: now}}, Gap{}
 }

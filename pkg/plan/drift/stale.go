@@ -32,6 +32,8 @@ func (u update) dropStale(baseline, live map[string]any, drifted, unread []strin
 		case credible && !outdated:
 		case t.isTags(path):
 			put(baseline, name, u.mergeTags(name, u.ObservedProperties[name], u.sent[name]))
+		case is != nil && baseline[name] != nil && resourcetype.IsAttributeList(u.ResourceType, name):
+			baseline[name] = u.withWrittenAttributes(name, baseline[name]) // The template lacks the attributes that AWS has kept.
 		case is == nil:
 			unknown = append(unknown, name)
 			fallthrough

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 )
 
@@ -54,4 +55,11 @@ func (s Subject) unsettledOtherThan(values, live map[string]any) (differing []st
 		}
 	}
 	return differing
+}
+
+// isShiftingTraffic reports whether a property has the weights of an alias whose change of version is unfinished. CodeDeploy and Lambda set
+// those until the new version has all the traffic.
+func (s Subject) isShiftingTraffic(name string) bool {
+	changesVersion := unfinished.Of(s.Resource) != nil && slices.Contains(s.UnsettledProperties, "FunctionVersion")
+	return changesVersion && name == "RoutingConfig" && resourcetype.Of(s.ResourceType).Policies.ShiftsTraffic
 }

@@ -28,3 +28,21 @@ func TestAnUnfinishedResourceIsNotInSync(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWeightsOfAnUnfinishedTrafficShiftAreNotOverwrittenDrift(t *testing.T) {
+	live := parsed(t, `"FunctionVersion":"1","RoutingConfig":{"AdditionalVersionWeights":[{"FunctionVersion":"2","FunctionWeight":0.1}]}`)
+	rollback := Write{Changed: []string{"FunctionVersion"}, Desired: parsed(t, `"FunctionVersion":"1"`), Route: provider.RouteSDK}
+
+	for _, isUnfinished := range []bool{true, false} {
+		s := created(t, "Lambda::Alias", `"FunctionVersion":"1"`, "=")
+		s.Properties = parsed(t, `"FunctionVersion":"2"`)
+		if isUnfinished {
+			s.UnsettledProperties = []string{"FunctionVersion"}
+			unfinished.Mark(s.Resource, provider.Unfinished{Partial: true, Spreading: true})
+		}
+
+		if _, overwritten := s.Overwritten(rollback, live)["RoutingConfig"]; overwritten == isUnfinished {
+			t.Errorf("unfinished is %t, and the weights count as overwritten: %t", isUnfinished, overwritten)
+		}
+	}
+}

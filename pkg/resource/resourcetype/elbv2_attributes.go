@@ -2,6 +2,7 @@ package resourcetype
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -46,6 +47,23 @@ var attributeDefaults = map[string]string{
 
 	"routing.http.response.server.enabled": "true",
 	"tcp.idle_timeout.seconds":             "350",
+}
+
+// otherAttributes lists the other attributes whose defaults AttributeDefault knows, except for those of headers.
+var otherAttributes = strings.Fields(`
+	access_logs.s3.bucket access_logs.s3.enabled access_logs.s3.prefix
+	connection_logs.s3.bucket connection_logs.s3.enabled connection_logs.s3.prefix
+	health_check_logs.s3.bucket health_check_logs.s3.enabled health_check_logs.s3.prefix
+	deletion_protection.enabled deregistration_delay.connection_termination.enabled ipv6.deny_all_igw_traffic
+	lambda.multi_value_headers.enabled load_balancing.cross_zone.enabled preserve_client_ip.enabled proxy_protocol_v2.enabled
+	routing.http.drop_invalid_header_fields.enabled routing.http.preserve_host_header.enabled
+	routing.http.x_amzn_tls_version_and_cipher_suite.enabled routing.http.xff_client_port.enabled
+	stickiness.app_cookie.cookie_name stickiness.enabled stickiness.type waf.fail_open.enabled zonal_shift.config.enabled`)
+
+// KnowsAttribute reports whether the default of an attribute is known. AWS adds attributes, and returns them for existing resources too.
+func KnowsAttribute(key string) bool {
+	ofHeader := strings.HasSuffix(key, ".header_name") || strings.HasSuffix(key, ".header_value")
+	return ofHeader || attributeDefaults[key] != "" || slices.Contains(otherAttributes, key)
 }
 
 // AttributeDefault returns the value that an attribute has when the template omits it, or "" if there is no default.
