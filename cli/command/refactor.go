@@ -99,11 +99,7 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	moved := false
 	complete := b.Streams.CompleteCommands
 	b.Streams.CompleteCommands = func(message string) string {
-		const command = "`slipway refactor"
-		if f.Write {
-			message = strings.ReplaceAll(message, command+" --write", command)
-		}
-		return complete(strings.ReplaceAll(message, command, command+f.repeated(args, moved)))
+		return complete(f.completeRefactors(message, args, moved))
 	}
 	w := b.Streams.Out
 	if f.task.JSON {
@@ -128,6 +124,19 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	moved = err == nil && !f.task.DryRun
 	printRemaining(w, d.named(report), b.Streams.CompleteCommands)
 	return err
+}
+
+// completeRefactors adds the arguments of this refactor to each one that a message suggests. One with --write=false gets no --write.
+func (f *refactorFlags) completeRefactors(message string, stacks []string, moved bool) string {
+	const command = "`slipway refactor"
+	inState := *f
+	inState.Write = false
+
+	replacements := []string{command + " --write=false", command + inState.repeated(stacks, moved)}
+	if f.Write {
+		replacements = append(replacements, command+" --write", command+f.repeated(stacks, moved))
+	}
+	return strings.NewReplacer(append(replacements, command, command+f.repeated(stacks, moved))...).Replace(message)
 }
 
 // repeated returns the arguments of this refactor that a suggested one needs too, each after a space. It needs the moves unless they have

@@ -53,6 +53,11 @@ func TestARunRecoversAPredecessorThatIsUnlockedJustBeforeItTakesTheLock(t *testi
 }
 
 func TestANestedStackThatAnAbortedDestroyHasDeletedLeavesItsParent(t *testing.T) {
+	t.Run("the delete of its state arrives before the recovery", func(t *testing.T) { abortNestedDestroy(t, false) })
+	t.Run("the delete of its state arrives after the recovery", func(t *testing.T) { abortNestedDestroy(t, true) })
+}
+
+func abortNestedDestroy(t *testing.T, arrivesLate bool) {
 	w := newWorld(t)
 	kid, nested := w.nesting(resources(object{"Inner": showing("inner")}), nil, nil)
 	w.succeeded(w.deployAll(appStack{name: "App", template: resources(object{"Kid": kid}), nested: nested}))
@@ -68,6 +73,10 @@ func TestANestedStackThatAnAbortedDestroyHasDeletedLeavesItsParent(t *testing.T)
 					t.Error(err)
 				}
 			}
+		}
+		if arrivesLate {
+			w.clk.Advance(time.Hour)
+			w.settle(w.process("process-2"), m.runID)
 		}
 	})
 	for w.stepAll() {

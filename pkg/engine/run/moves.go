@@ -107,18 +107,18 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 		return due, err
 	}
 	due.Stacks = slices.Concat(req.Stacks, sources)
-	var made []planner.Move
+	var made planner.MovePlan
 	drafted, err := e.taskRunner().Draft(ctx, h, refactorOf(*req, due.movesFile), func(ctx context.Context, s *statecmd.Session) (err error) {
 		made, err = refactoring.ForDeploy(ctx, s, list)
 		return err
 	})
-	if err != nil || len(made) == 0 {
+	if err != nil || len(made.Moves) == 0 {
 		return due, err
 	}
 	due.Moves = list
-	due.Constructs = collections.Map(planner.MovedConstructs(made), describeMoved)
+	due.Constructs = collections.Map(planner.MovedConstructs(made.Moves), describeMoved)
 	due.Seen = drafted.Seen
-	planning.Moves.Moves = made
+	planning.Moves = made
 	planning.States = drafted.States
 	planning.Facts.States = drafted.States
 	planning.Identities.States = drafted.States
@@ -126,7 +126,7 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 	planning.Exports.States = drafted.States
 	req.Stacks = withMoved(req.Stacks, drafted.Moved)
 	req.Moves.Sources = sources
-	req.DemandMoveApprovals(movingStacks(made))
+	req.DemandMoveApprovals(movingStacks(made.Moves))
 	return due, nil
 }
 

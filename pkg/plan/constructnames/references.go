@@ -37,9 +37,12 @@ const (
 	unknownParameter = "parameter:"
 )
 
+// IsSharedOutput reports whether the CDK has generated an output for an export or for Fn::GetStackOutput.
+func IsSharedOutput(name string) bool { return sharedOutput().MatchString(name) }
+
 // GeneratedOutput reports whether the CDK has added an output to a stack, to pass a value to another stack.
 func (x *Index) GeneratedOutput(stack, name string) bool {
-	if sharedOutput().MatchString(name) {
+	if IsSharedOutput(name) {
 		return true
 	}
 	outermost := state.OutermostStack(stack)

@@ -38,8 +38,10 @@ type Stack struct {
 	// Nested has the drafts of the nested stacks, by logical ID.
 	Nested map[string]*Stack
 	// Added has the entries that Apply adds to the state.
-	Added   map[string]*state.Resource
-	Outputs diff.OutputSet
+	Added map[string]*state.Resource
+	// AddedOutputs names the outputs that Apply has put into the state.
+	AddedOutputs []string
+	Outputs      diff.OutputSet
 
 	// Input is the input for a diff of the template.
 	Input diff.Input
@@ -122,6 +124,7 @@ func (d *Stack) Apply(exports bool) {
 		if l.Record.Outputs[name] != nil || secrets.HasMask(d.Outputs.Values[name]) && !d.Applied || d.Outputs.Exports[name] && !exports {
 			continue
 		}
+		d.AddedOutputs = append(d.AddedOutputs, name)
 		if l.Record.Outputs[name] = d.Outputs.Values[name]; d.Outputs.Exports[name] && l.Record.ExportNames != nil {
 			l.Record.ExportNames = append(slices.Clip(l.Record.ExportNames), name)
 		}

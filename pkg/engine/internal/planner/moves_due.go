@@ -24,6 +24,8 @@ import (
 type MovePlan struct {
 	Moves   []Move
 	Refused diag.Diagnostics
+	// AddedOutputs names the outputs that the moves put into the state of each stack, so that its comparison takes them for deployed.
+	AddedOutputs map[addrs.StackRef][]string
 }
 
 // sourcesOf returns the present addresses of the resources that move into a stack or within it, by their new logical IDs.
@@ -85,6 +87,7 @@ func (d *deployment) showMoves() {
 	changeAt := map[place]int{}
 	for _, p := range withNested(d.plans) {
 		plans[p.ref()] = p
+		p.showAddedOutputs(d.Moves.AddedOutputs[p.ref()])
 		for i, c := range p.View.Changes {
 			if c.Leftover == "" {
 				changeAt[place{p.ref(), c.LogicalID}] = i
@@ -120,6 +123,21 @@ func (d *deployment) showMoves() {
 			p.View.Changes = append(p.View.Changes, c)
 			p.moved = append(p.moved, m)
 		}
+	}
+}
+
+// showAddedOutputs lists the outputs that the moves add as new ones. It leaves out those that the CDK generates for other stacks, whose
+// old names markRenamedOutputs hides.
+func (p *Stack) showAddedOutputs(names []string) {
+	for _, name := range names {
+		if constructnames.IsSharedOutput(name) {
+			continue
+		}
+
+		added := diff.OutputChange{Name: name, Kind: "add", New: p.Outputs.Values[name], Unknown: slices.Contains(p.Outputs.Unknown, name)}
+		shown := slices.DeleteFunc(slices.Clone(p.View.Outputs), func(o diff.OutputChange) bool { return o.Name == name })
+		at, _ := slices.BinarySearchFunc(shown, name, func(o diff.OutputChange, name string) int { return strings.Compare(o.Name, name) })
+		p.View.Outputs = slices.Insert(shown, at, added)
 	}
 }
 

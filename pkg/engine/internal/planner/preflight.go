@@ -109,7 +109,7 @@ func (s *preflight) noteFreed(p *Stack) {
 }
 
 // checkNames returns an error for each custom name of a plan that is taken, and a warning for each type whose names could not be checked.
-func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
+func (s *preflight) checkNames(ctx context.Context, p *Stack) diag.Diagnostics {
 	var diags diag.Diagnostics
 	// Only this stack and the earlier ones can give a name up in time. Nested stacks run in any order.
 	if slices.ContainsFunc(p.newNames, newName.exists) {
@@ -151,11 +151,17 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 			d.Detail = "the handler of " + n.freedBy + " does that to free the name, and a rollback does not bring it back"
 			d.Next = "To keep it, give the new resource another name."
 		default:
-			d.Next = cmp.Or(p.adviceForRestored(n, id), d.Next)
+			advice := p.adviceForRestored(n, id)
 			if old, found := leaving()[id]; found && cmp.Or(old.OldType, old.Type) != n.change.Type {
-				d.Next = adviceForNewType(p.ref(), old.LogicalID, n.change.LogicalID, id) + " To get a new, empty one, give it another name."
+				advice = adviceForNewType(p.ref(), old.LogicalID, n.change.LogicalID, id) + " To get a new, empty one, give it another name."
 			}
-			d.Next = cmp.Or(p.adviceForOrphan(n, id), d.Next)
+			advice = cmp.Or(p.adviceForOrphan(n, id), advice)
+
+			if advice == "" && n.mayImport(id) && p.notImported[n.change.LogicalID] == "" {
+				d = n.taken(id, n.otherOwner(ctx, id))
+				d.Origin = p.file.Display.Origins[d.LogicalID]
+			}
+			d.Next = cmp.Or(advice, d.Next)
 		}
 		diags = append(diags, d)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
@@ -19,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -59,12 +61,21 @@ type newName struct {
 	freedBy string
 	// lookup waits for the physical ID of the existing resource with this name, which is "" if there is none.
 	lookup func() (string, error)
+	// inPreview is true if the stack belongs to a preview, into which nothing can be imported.
+	inPreview bool
+	// otherOwner says why an import would not get the existing resource id from its owner. It returns "" if it knows no such reason.
+	otherOwner func(ctx context.Context, id string) string
 }
 
 // exists reports whether a resource is in the way of the change.
 func (n newName) exists() bool {
 	id, err := n.lookup()
 	return err == nil && id != "" && n.change.Imported == ""
+}
+
+// mayImport reports whether --import-existing-resources applies to the existing resource id, unless it has another owner.
+func (n newName) mayImport(id string) bool {
+	return n.change.Action == diff.ActionCreate && !n.inPreview && !strings.HasSuffix(id, scheduledForDeletion)
 }
 
 // taken returns the error for the existing resource id. notImported is the reason why an import was refused, if one was tried.
@@ -76,7 +87,9 @@ func (n newName) taken(id, notImported string) diag.Diagnostic {
 	switch {
 	case notImported != "":
 		d.Detail += ", and can't be imported: " + notImported
-	case n.change.Action != diff.ActionCreate:
+	case n.inPreview:
+		d.Next = "Leave the name out, or put the preview's name into it. The app gets that as the context value " + stackgroup.ContextKey + "."
+	case !n.mayImport(id):
 	case diff.Retained(n.change.DeletionPolicy):
 		d.Next = "Give it another name, or pass --import-existing-resources to import the existing resource."
 	default:
@@ -114,6 +127,7 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 	var names []newName
 	reading := c.req.Options
 	reading.CloudFormation = nil // CloudFormation can't look a name up.
+	owners := &ownerSearch{comparison: c}
 	var freeing []string
 	for _, change := range c.result.Changes {
 		if change.Action == diff.ActionCreate && resourcetype.Of(change.Type).FreesName {
@@ -140,6 +154,12 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 		}
 		described := physical.Described{Type: t, Account: c.stack.Account, Region: c.stack.Region, Properties: maps.Clone(properties)}
 		maps.DeleteFunc(described.Properties, func(_ string, v any) bool { return intrinsic.HasUnknown(v) != nil })
+		n.inPreview = c.req.Options.Group.Preview
+		n.otherOwner = func(ctx context.Context, id string) string {
+			existing := &state.Resource{ResourceType: change.Type, PhysicalID: id, Properties: described.Properties, ProvisionedBy: string(route)}
+			obstacle, _ := owners.obstacle(ctx, existing) // A failed read only costs the advice. An import would read again.
+			return obstacle
+		}
 		view := c.plan.View
 		n.lookup = startLookup(s, s.lookups, n.name, func() (string, error) {
 			return s.find(ctx, view, described, cmp.Or(described.Name(), n.text), route)

@@ -179,7 +179,9 @@ func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *St
 	return diags, nil
 }
 
-func (c *planning) checkNames() diag.Diagnostics { return c.preflight.checkNames(c.plan) }
+func (c *planning) checkNames(ctx context.Context) (diag.Diagnostics, error) {
+	return c.preflight.checkNames(ctx, c.plan), nil
+}
 
 // checkPolicies returns the violations of plan policies.
 func (c *planning) checkPolicies(ctx context.Context) (diag.Diagnostics, error) {

@@ -200,7 +200,7 @@ var (
 	}
 	// A diff creates nothing, and often runs with few permissions, so it gets only the rule that needs no request.
 	ofAccount = phase[*planning]{
-		{code: codes.NameTaken, in: deploy | inDeployment | carriedOut, judge: pure((*planning).checkNames)},
+		{code: codes.NameTaken, in: deploy | inDeployment | carriedOut, judge: (*planning).checkNames},
 		{code: "type_not_in_region", in: deploy | inDeployment | carriedOut, judge: pure((*planning).checkNewTypes)},
 		{code: codeNetworkConflict, in: deploy | inDeployment, lenient: true, judge: (*planning).checkConflicts},
 	}

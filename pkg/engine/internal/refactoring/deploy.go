@@ -20,20 +20,26 @@ import (
 )
 
 // ForDeploy is Refactor for the given moves of a deploy, and for the parts that follow them. It returns all that it has moved.
-func ForDeploy(ctx context.Context, s *statecmd.Session, due []tasks.Move) ([]planner.Move, error) {
+func ForDeploy(ctx context.Context, s *statecmd.Session, due []tasks.Move) (planner.MovePlan, error) {
 	r := &refactoring{session: s, ofDeploy: true, fromFile: collections.Set(due)}
 	if err := r.run(ctx, tasks.RefactorInput{Moves: due, Only: true}); err != nil {
-		return nil, err
+		return planner.MovePlan{}, err
 	}
 	if err := r.checkRights(ctx); err != nil {
-		return nil, err
+		return planner.MovePlan{}, err
 	}
-	return collections.Map(r.moves, func(m move) planner.Move {
+
+	made := planner.MovePlan{AddedOutputs: map[addrs.StackRef][]string{}}
+	for st, d := range r.drafts {
+		made.AddedOutputs[st.StackRef] = d.AddedOutputs
+	}
+	made.Moves = collections.Map(r.moves, func(m move) planner.Move {
 		return planner.Move{
 			Account: m.to.stack.Account, Region: m.to.stack.Region, From: m.from.deployed(), To: r.arrival(m),
 			PhysicalID: m.from.recorded().PhysicalID,
 		}
-	}), nil
+	})
+	return made, nil
 }
 
 func (p location) resource(entry *state.Resource) moves.Resource {

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
 )
 
 // A stack that the app lacks may have been renamed, or may belong to another variant of the app, such as production. Nothing tells the two
@@ -73,6 +74,7 @@ func (r *refactoring) checkOutside(ctx context.Context, left remainder, ignored 
 	}
 	var names []string
 	matches := map[string][]location{}
+	unwritable := map[string]bool{}
 	for _, o := range r.outsiders(ctx, ignored) {
 		if o.err != nil {
 			r.warnUnread("stack "+o.Name, o.err)
@@ -85,18 +87,30 @@ func (r *refactoring) checkOutside(ctx context.Context, left remainder, ignored 
 			if r.matchesIn(o, to) {
 				names = append(names, o.Name)
 				matches[o.Name] = append(matches[o.Name], to)
+				unwritable[o.Name] = unwritable[o.Name] || (r.input.Write && r.crossesStage(o, to))
 			}
 		}
 	}
 	if len(names) == 0 {
 		return collections.SortUnique(others), nil
 	}
-	return nil, refuseOutsiders(collections.SortUnique(names), matches)
+	return nil, refuseOutsiders(collections.SortUnique(names), matches, unwritable)
+}
+
+// crossesStage reports whether the file of moves can't have a move from an outsider to a location, because the two are in different Stages.
+func (r *refactoring) crossesStage(o outsider, to location) bool {
+	deployed := collections.Map(o.resources, func(res stackgroup.Resource) moves.Resource {
+		return moves.Resource{Stack: o.Name + res.Nested, LogicalID: res.LogicalID, Path: res.Entry.ConstructPath()}
+	})
+	span := moves.Span{From: moves.Address{Stack: o.Name}, To: moves.Address{Stack: state.OutermostStack(to.stack.Name)}}
+
+	_, err := moves.NewWriter(r.session.Request.Moves.App, nil).Spell(span, moves.NewLocator(nil, deployed).StackPath(o.Name))
+	return err != nil
 }
 
 // refuseOutsiders returns one refusal for all the stacks, so that one command names them. If a resource matches in several stacks, the user
-// has to choose, and each stack gets its own.
-func refuseOutsiders(names []string, matches map[string][]location) (refused diag.Diagnostics) {
+// has to choose, and each stack gets its own. unwritable has the stacks whose moves --write can't record.
+func refuseOutsiders(names []string, matches map[string][]location, unwritable map[string]bool) (refused diag.Diagnostics) {
 	sets := [][]string{names}
 	seen := map[location]bool{}
 	for _, name := range names {
@@ -116,12 +130,18 @@ func refuseOutsiders(names []string, matches map[string][]location) (refused dia
 		if len(set) > 1 {
 			stacks = "the stacks " + strings.Join(set, ", ") + ", which are"
 		}
+
+		named := "--additional-stack-name " + strings.Join(set, " --additional-stack-name ")
+		take := "To take the resources from there, run `slipway refactor " + named + "`."
+		if slices.ContainsFunc(set, func(name string) bool { return unwritable[name] }) {
+			take = moves.FileName + " can't move resources between Stages. To take them from there, run `slipway refactor --write=false " + named +
+				"` in each environment just before you deploy it."
+		}
 		refused = append(refused, diag.Diagnostic{
 			Severity: diag.Error, Code: "match_outside_app",
 			Summary: "a match for " + texts.FirstFew(resources, namedMatches) + " is deployed in " + stacks + " not in the app",
 			Detail:  "such a stack may have been renamed, or may belong to another variant of the app, such as production; nothing was changed",
-			Next: "To take the resources from there, run `slipway refactor --additional-stack-name " + strings.Join(set, " --additional-stack-name ") +
-				"`. To leave them there, run `slipway refactor --ignore-stack " + strings.Join(names, " --ignore-stack ") + "`.",
+			Next:    take + " To leave them there, run `slipway refactor --ignore-stack " + strings.Join(names, " --ignore-stack ") + "`.",
 		})
 	}
 	return refused
