@@ -1,6 +1,7 @@
 package command
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -43,6 +45,16 @@ func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 		t.Errorf("the record of policy put is said to have expired:\n%s", shown)
 	}
 	o.run(ExitDone, "policy put "+file, "nothing to change")
+
+	// The JSON document has no comments, and a policy that is made from it keeps the names of its principals.
+	var doc views.PolicyDocument
+	if err := json.Unmarshal([]byte(o.run(ExitDone, "policy show --json")), &doc); err != nil {
+		t.Fatal(err)
+	}
+	o.run(ExitDone, "policy put --yes "+o.file("scripted.json", string(doc.Policy)))
+	o.run(ExitDone, "policy show", `/* `+arn+` */ "`+id+`:*"`)
+	o.run(ExitDone, "policy put --yes "+file)
+
 	for _, broken := range []string{`{"version": 1, "rules": [{"stack": []}]}`, `{"version": 1`, `{"version": 1, "plans": [{"name": "p", "cel": "1 +"}]}`} {
 		o.run(ExitFailed, "policy put --yes "+o.file("broken.json", broken), "nothing was stored")
 	}

@@ -81,6 +81,7 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	if err != nil {
 		return err
 	}
+	body = policyfile.KeepNames(body, stored.body)
 	policy, found := policyfile.Check(body, stored.target)
 	if found.HasErrors() {
 		return found

@@ -116,20 +116,50 @@ func (d Directory) Resolve(ctx context.Context, body []byte) ([]byte, error) {
 	}
 
 	var problems diag.Diagnostics
-	principals := slices.Concat(
-		find(&root, "rules", "*", "principals", "*"), find(&root, "rules", "*", "approval", "by", "*"), find(&root, "rules", "*", "acceptAssetsFrom", "*"),
-		find(&root, "freezes", "*", "except", "*"))
-	for _, v := range principals {
+	for _, v := range principalsIn(&root) {
 		literal, _ := v.Value.(hujson.Literal)
 		if literal.Kind() != '"' || !isARN(literal.String()) {
 			continue
 		}
 		id, err := d.ID(ctx, literal.String())
 		problems = append(problems, diag.From(err)...)
-		v.BeforeExtra = slices.Concat(v.BeforeExtra, []byte("/* "+strings.ReplaceAll(literal.String(), "*/", "* /")+" */ "))
+		noteARN(v, literal.String())
 		v.Value = hujson.String(id)
 	}
 	return root.Pack(), problems.Err()
+}
+
+// KeepNames gives each ID in a policy the comment with its ARN that the same ID has in the stored policy. A file that was made from
+// `slipway policy show --json` has no comments, and the control plane takes the names of its callers from them.
+func KeepNames(body, stored []byte) []byte {
+	root, err := input.Parse(body)
+	if err != nil {
+		return body
+	}
+
+	known := resolvedIn(stored)
+	for _, v := range principalsIn(&root) {
+		literal, _ := v.Value.(hujson.Literal)
+		if literal.Kind() != '"' || resolvedARN().Match(v.BeforeExtra) {
+			continue
+		}
+		if i := slices.IndexFunc(known, func(p resolved) bool { return p.id == literal.String() }); i >= 0 {
+			noteARN(v, known[i].arn)
+		}
+	}
+	return root.Pack()
+}
+
+// noteARN puts a comment with a principal's ARN in front of its ID.
+func noteARN(id *hujson.Value, principal string) {
+	id.BeforeExtra = slices.Concat(id.BeforeExtra, []byte("/* "+strings.ReplaceAll(principal, "*/", "* /")+" */ "))
+}
+
+// principalsIn returns the values of a policy that name principals.
+func principalsIn(root *hujson.Value) []*hujson.Value {
+	return slices.Concat(
+		find(root, "rules", "*", "principals", "*"), find(root, "rules", "*", "approval", "by", "*"), find(root, "rules", "*", "acceptAssetsFrom", "*"),
+		find(root, "freezes", "*", "except", "*"))
 }
 
 // find returns the JSON values at the given key path. The key "*" selects every element of an array. Keys are matched case-insensitively,
