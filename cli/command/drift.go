@@ -104,12 +104,12 @@ func driftStacks(ctx context.Context, b *backend, f driftFlags, args []string) (
 		stacks, err = unnamedStacks(ctx, b, f)
 		return stacks, !f.All && len(stacks) > 1, err
 	}
-	places, err := b.addresses.Places(ctx, locate.Query{Several: true}, args...)
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Deployed: !f.Accept && !f.Revert}, args...)
 	if err != nil {
 		return nil, false, err
 	}
 	stacks, err = locate.EachStack(places, func(p locate.Place) ([]*assembly.Stack, error) {
-		if p.Declared == nil {
+		if !p.Chosen() {
 			return b.addresses.ScopeOf(p).DeployedRootStacks(ctx, b.plane, []string{p.Stack.Name})
 		}
 		mayBeAbsent = true

@@ -44,7 +44,7 @@ func (b *backend) sourcesAt(ctx context.Context, load functionlogs.Loader, addre
 		sources, err := find(p)
 		return len(sources) > 0, err
 	}
-	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Contains: contains}, address)
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Deployed: true, Contains: contains}, address)
 	if err != nil {
 		return nil, err
 	}

@@ -80,12 +80,17 @@ func runOutputs(ctx context.Context, inv *invocation, args []string) (err error)
 	if args, err = b.withStackOfOutput(ctx, args); err != nil {
 		return err
 	}
-	places, err := b.addresses.Places(ctx, locate.Query{Several: true}, args[0])
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Deployed: true}, args[0])
 	if err != nil {
 		return err
 	}
-	if len(args) == 1 && places[0].Declared != nil {
-		return b.printOutputsByStack(ctx, places, true)
+	inApp := places[0].Declared != nil
+	if len(args) == 1 && places[0].Chosen() {
+		return b.printOutputsByStack(ctx, places, inApp)
+	}
+	if len(places) > 1 && !inApp {
+		names := collections.Map(places, func(p locate.Place) string { return addrs.InCommand(p.Stack) })
+		return refusal("ambiguous_stack", args[0]+" matches several stacks", "Name one of them: "+locate.Abridged(names)+".")
 	}
 	if len(places) > 1 {
 		if places, err = placeOfOutput(places, args[1]); err != nil {

@@ -90,13 +90,18 @@ func (rc rolloutClient) listVersions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer rc.noteLimitedVersions()
+	defer rc.noteLimitedVersions(ctx)
 	return rc.streams.Versions(deployed, rc.json)
 }
 
-// noteLimitedVersions says that a control plane lists only the versions of the caller's stacks. It does not report whether there are others.
-func (rc rolloutClient) noteLimitedVersions() {
-	if rc.plane.Capabilities().Queries != nil {
+// noteLimitedVersions says that a control plane lists only the versions of the caller's stacks, unless it is known to have no others.
+func (rc rolloutClient) noteLimitedVersions(ctx context.Context) {
+	queries := rc.plane.Capabilities().Queries
+	if queries == nil {
+		return
+	}
+
+	if stacks, err := queries.Stacks(ctx); err != nil || !stacks.Complete {
 		rc.streams.Limited("versions of the stacks")
 	}
 }

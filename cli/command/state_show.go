@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -46,6 +47,15 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		return err
 	}
 	defer b.close(&err)
+	if b.plane.Capabilities().Reports != nil {
+		address := addrs.InCommand(addrs.StackRef{Account: b.selector.Scope.Account, Region: b.selector.Scope.Region, Name: stack})
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "state show reads the state bucket, which callers of a control plane can't read",
+			Next: "Run `slipway state browse " + address + " resources`, which asks the control plane and needs a rule with the command state-pull. " +
+				"If you have permissions for the state bucket, add --direct instead.",
+		}}
+	}
+
 	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool { return h.Stack.Name == stack && b.selector.Scope.Has(h.Stack) })
 	states := locate.StatesOf(b.plane)
 	files, err := b.selector.Scope.Find(ctx, states, stack)

@@ -53,10 +53,22 @@ func TestAControlPlaneShowsTheRunsOfDirectAndSaysWhenRulesLimitAList(t *testing.
 		const limited = "The admission policy limits this list"
 		u.who = "AIDAOPS"
 		u.run("runs show fleet", "old-value", "hotfix-value")
+		_, _, refusal := u.try("state show fleet")
+		advised := regexp.MustCompile("`slipway (state browse [^`]*)`").FindStringSubmatch(refusal)
+		if advised == nil {
+			u.Fatalf("state show advises a caller no command:\n%s", refusal)
+		}
+		u.run(advised[1], "Vans")
 		if _, list, notices := u.try("state list"); !strings.Contains(list, "fleet") || strings.Contains(notices, limited) {
 			u.Errorf("the list is not complete:\n%s%s", list, notices)
 		}
+		if _, _, notices := u.try("rollout list --versions"); strings.Contains(notices, limited) {
+			u.Errorf("a caller with a rule for all stacks is told that rules limit the versions:\n%s", notices)
+		}
 		u.who = "AIDANOBODY"
+		if _, _, notices := u.try("rollout list --versions"); !strings.Contains(notices, limited) {
+			u.Errorf("a caller without a rule is not told that rules limit the versions:\n%s", notices)
+		}
 		if _, _, notices := u.try("state list"); !strings.Contains(notices, limited) || strings.Contains(notices, "No stack is deployed") {
 			u.Errorf("a caller without a rule is not told that rules limit the list:\n%s", notices)
 		}

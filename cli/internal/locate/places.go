@@ -116,7 +116,7 @@ func (book *Addresses) ScopeOf(p Place) Scope {
 
 // Pinned returns the stack of a place with its account and region. It fails if they are open, unless exactly one deployed stack fits.
 func (book *Addresses) Pinned(ctx context.Context, p Place) (addrs.StackRef, error) {
-	if p.Declared != nil {
+	if p.Chosen() {
 		return p.Stack, nil
 	}
 	ref, err := book.ScopeOf(p).deployedByName(ctx, book.Plane, p.Stack.Name)
@@ -190,7 +190,8 @@ func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([
 		})
 	}
 	var places []Place
-	if q.Deployed && err == nil && book.addressed == nil && !inPreview {
+	mayBeConstruct := a.first != a.Name
+	if q.Deployed && err == nil && book.addressed == nil && !inPreview && !mayBeConstruct {
 		if places, err = book.withoutApp(ctx, a); err != nil || len(places) > 0 {
 			return places, err
 		}

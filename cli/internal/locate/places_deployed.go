@@ -28,6 +28,10 @@ func (book *Addresses) withoutApp(ctx context.Context, a parsedAddress) ([]Place
 		return nil, err
 	}
 
+	if !a.isGlob() && slices.ContainsFunc(known, func(ref addrs.StackRef) bool { return ref.Name == a.DefaultName() }) {
+		return nil, nil // Its runs have expired from the log of a control plane.
+	}
+
 	glob := strings.ReplaceAll(a.Name, "/", "-")
 	if !a.isGlob() {
 		glob += "-*"
