@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"regexp"
+	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -206,6 +208,26 @@ func jsonFlag(cmd *cobra.Command, into *bool, text string) {
 func wantsJSON(cmd *cobra.Command) bool {
 	f := cmd.Flags().Lookup("json")
 	return f != nil && f.Value.String() == "true"
+}
+
+// asksForJSON reports whether a command line has --json. It finds the flag even behind an invalid one, at which the parser has stopped.
+func asksForJSON(cmd *cobra.Command, args []string) (asks bool) {
+	if cmd.Flags().Lookup("json") == nil {
+		return false
+	}
+
+	// This parser skips unknown flags and sets no value, so it gets through the whole line.
+	lenient := pflag.NewFlagSet("", pflag.ContinueOnError)
+	lenient.SetOutput(io.Discard)
+	lenient.ParseErrorsAllowlist.UnknownFlags = true
+	lenient.AddFlagSet(cmd.Flags())
+	_ = lenient.ParseAll(args, func(f *pflag.Flag, value string) error { // The command has already reported the line's error.
+		if f.Name == "json" {
+			asks, _ = strconv.ParseBool(value)
+		}
+		return nil
+	})
+	return asks
 }
 
 // grouped defines flags by calling the given function. The help lists those flags under the given heading.

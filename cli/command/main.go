@@ -125,7 +125,7 @@ func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err erro
 	if code != ExitInterrupted || !inv.untilInterrupted {
 		inv.Streams.Diagnostics(list)
 	}
-	if wantsJSON(cmd) {
+	if wantsJSON(cmd) || asksForJSON(cmd, inv.global.cdk.line.Args) {
 		if err := views.WriteJSON(inv.Streams.Out, failureDocument(inv.Streams, cmd, list)); err != nil {
 			inv.Streams.Diagnostics(diag.From(err))
 		}
