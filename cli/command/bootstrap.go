@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -52,8 +51,8 @@ type bootstrapFlags struct {
 	Boundary string
 	Standby  string
 	ReadOnly onboarding.ReadOnly
-	// tags is the parsed form of the Tags field.
-	tags map[string]string
+	// tags and parameters are the parsed forms of Tags and Parameters. parameters also has those that other flags set.
+	tags, parameters map[string]string
 	// unattended is true if a script's plain bootstrap sets up --direct, which needs no --yes.
 	unattended bool
 }
@@ -67,9 +66,10 @@ func newBootstrap(inv *invocation) *cobra.Command {
 cdk bootstrap. At a terminal, a bootstrap without flags asks which of the two you want, unless there is a control plane
 to upgrade. It lists what it will create before it creates anything.
 
-For --direct, pass --bucket-only --assets. That creates the state bucket, and a bucket and a repository for assets.
-You can leave out --assets if the account has the asset storage of cdk bootstrap.
-In a script with the mode direct and no control plane, a plain bootstrap creates the state bucket if it is missing,
+With --direct, it creates the state bucket, and a bucket and a repository for assets. Add --assets=false to keep
+using the asset storage of cdk bootstrap. If only cdk.json or a variable sets that mode, bootstrap does the same,
+unless there is a control plane to upgrade, or a flag asks for one.
+In a script, and without --yes or --assets, it creates only what can't affect your stacks: a missing state bucket,
 and the storage of a region that has neither storage nor stacks.
 
 For a control plane, bootstrap creates the state bucket and a bucket for the functions, and then deploys the control
@@ -98,14 +98,11 @@ role read logs too. Both add to what the role has, and an upgrade keeps it.
 run log, the uploads, the key for secrets, the asset storage and the response buckets. The bucket with the
 functions of control planes is deleted with the last of them. Detach the caller policy from its users, groups and
 roles first.`,
-		Example: `  # Install or upgrade
+		Example: `  # Prepare an account for --direct
+  slipway bootstrap --direct
+
+  # Install or upgrade a control plane
   slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy
-
-  # For --direct: the state bucket, and storage for assets that gc can clean up
-  slipway bootstrap --bucket-only --assets
-
-  # Only the state bucket, in an account that has the asset storage of cdk bootstrap
-  slipway bootstrap --bucket-only
 
   # In an organization that demands tags, a role path and a boundary
   slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy \
@@ -128,8 +125,8 @@ roles first.`,
 		fs.StringVar(&f.Boundary, "permissions-boundary", "", "`ARN` of the permissions boundary of all roles; none removes it")
 		fs.StringVar(&f.Standby, "standby", "", "let the execution role also trust the control plane `NAME@REGION`; none removes it")
 		addReaderFlags(fs, &f.ReadOnly)
-		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "create the state bucket for --direct, and no control plane")
-		fs.BoolVar(&f.Assets, "assets", false, "also create Slipway's own asset storage")
+		fs.BoolVar(&f.BucketOnly, "bucket-only", false, "the same as --direct, but create asset storage only with --assets")
+		fs.BoolVar(&f.Assets, "assets", false, "create Slipway's own asset storage, as --direct does unless you pass --assets=false")
 		fs.BoolVar(&f.AllowDowngrade, "allow-downgrade", false, "replace the control plane even if its release is newer")
 		fs.StringArrayVar(&f.AllowChange, "allow-change", nil, "allow a loss of the control plane's data, with the `VALUE` that the error prints; may be repeated")
 		fs.BoolVar(&f.Destroy, "destroy", false, "remove the control plane")
@@ -141,45 +138,28 @@ roles first.`,
 }
 
 func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
-	if err := cmp.Or(bootstrap.CheckPolicies(f.Policies), checkAllowChange(f.AllowChange)); err != nil {
-		return err
-	}
-	if f.Assets && (f.Destroy || inv.global.Local) {
-		return usage("--assets creates storage in AWS, so it can't be combined with --destroy or --local", "")
-	}
-	if f.BucketOnly && f.Destroy {
-		return usage("--destroy never deletes the state bucket", "Leave out --bucket-only to remove a control plane.")
-	}
-	if f.BucketOnly && inv.global.Local {
-		return usage("--bucket-only creates a bucket in AWS, so it can't be combined with --local", "The simulated AWS needs no state bucket.")
-	}
-	if f.NoRole && len(f.Policies) > 0 {
-		return usage("--no-execution-role and --execution-policy exclude each other", "")
-	}
-	if f.Standby != "" && inv.global.Local {
-		return usage("--standby names a control plane in AWS, so it can't be combined with --local", "")
-	}
-	if err := cmp.Or(f.checkGuardrails(), f.checkReaders(*inv.global)); err != nil {
+	if err := f.check(inv); err != nil {
 		return err
 	}
 	if inv.global.Local {
 		return bootstrapLocal(ctx, inv, f)
 	}
-	if standsInForCDK(ctx, inv, f) {
-		f.unattended = true
-		return bootstrapAWS(ctx, inv, f)
-	}
-	if err := offerStorageOnly(ctx, inv.Streams, *inv.global, f); err != nil {
-		return err
-	}
-	choseDirect, err := chooseWhatToBootstrap(ctx, inv, f)
+
+	offerMode, err := chooseWhatToBootstrap(ctx, inv, f)
 	if err != nil {
 		return err
 	}
-	if err := bootstrapAWS(ctx, inv, f); err != nil || !choseDirect || f.change.DryRun {
+	if err := bootstrapAWS(ctx, inv, f); err != nil {
 		return err
 	}
-	return offerToSaveDirect(ctx, inv)
+
+	switch {
+	case inv.json && (f.BucketOnly || f.unattended):
+		return views.WriteJSON(inv.Streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}})
+	case offerMode && !f.change.DryRun:
+		return offerToSaveDirect(ctx, inv)
+	}
+	return nil
 }
 
 // installation holds the inputs of the bootstrap command, and the information that the command has read from the account.
@@ -203,29 +183,16 @@ type installation struct {
 	role              []finding.Check
 }
 
-// newInstallation reads the control plane's name and parameters from the command line.
-func newInstallation(inv *invocation, f *bootstrapFlags) (*installation, error) {
-	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f, parameters: map[string]string{}}
-	for _, p := range f.Parameters {
-		name, value, ok := strings.Cut(p, "=")
-		if !ok || name == "" {
-			return nil, usage(fmt.Sprintf("--parameter %q is not NAME=VALUE", p), "")
-		}
-		in.parameters[name] = value
-	}
-	if err := in.applyGuardrailFlags(); err != nil {
-		return nil, err
-	}
+// newInstallation takes the control plane's name and parameters from the checked flags.
+func newInstallation(inv *invocation, f *bootstrapFlags) *installation {
+	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f, parameters: f.parameters}
 	in.plane(*inv.global)
-	return in, nil
+	return in
 }
 
 // bootstrapLocal deploys the control plane's stack to the sandbox, which needs no buckets to be created first.
 func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (err error) {
-	in, err := newInstallation(inv, f)
-	if err != nil {
-		return err
-	}
+	in := newInstallation(inv, f)
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
@@ -244,7 +211,7 @@ func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (er
 	if err := in.choosePolicies(ctx, b.plane.States()); err != nil {
 		return err
 	}
-	if err := in.findAssembly(ctx, inv); err != nil {
+	if err := in.findCheckedAssembly(ctx, inv, b.plane.States()); err != nil {
 		return err
 	}
 	return in.install(ctx, b)
@@ -272,12 +239,7 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 // bootstrapAccount sets up what the flags ask for in the account of the credentials.
 func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (err error) {
 	g := *inv.global
-	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f}
-	if !f.BucketOnly {
-		if in, err = newInstallation(inv, f); err != nil {
-			return err
-		}
-	}
+	in := newInstallation(inv, f)
 	in.account = account
 	in.region = cfg.Region
 	choice, err := StateBucketChoice(g)
@@ -297,8 +259,11 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket").WithCode("state_bucket_missing")
 	}
 	if (f.BucketOnly || absent) && !f.unattended {
-		if served, _ := executionrole.ServedBy(ctx, cfg, g.Plane); served != nil { // The bootstrap goes on if the role can't be read.
+		switch served, err := executionrole.ServedBy(ctx, cfg, g.Plane); {
+		case served != nil:
 			inv.Streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
+		case err != nil && absent:
+			inv.Streams.Diagnostics(diag.Diagnostics{executionrole.Unchecked(account, err)})
 		}
 	}
 	in.newBucket = absent
@@ -321,7 +286,10 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 		if err := in.choosePolicies(ctx, states); err != nil {
 			return err
 		}
-		if err := in.findAssembly(ctx, inv); err != nil {
+		if err := in.findStandby(ctx, cfg); err != nil {
+			return err
+		}
+		if err := in.findCheckedAssembly(ctx, inv, states); err != nil {
 			return err
 		}
 	}
@@ -336,9 +304,6 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	}
 	if !f.Destroy {
 		if !f.BucketOnly {
-			if err := in.findStandby(ctx, cfg); err != nil {
-				return err
-			}
 			in.checkRolePolicies = func(ctx context.Context) []finding.Check {
 				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
 			}
@@ -422,14 +387,8 @@ func (in *installation) prepareStateBucket(ctx context.Context, cfg aws.Config) 
 }
 
 // install deploys or removes the stacks of a control plane.
-func (in *installation) install(ctx context.Context, b *backend) (err error) {
+func (in *installation) install(ctx context.Context, b *backend) error {
 	plane := b.plane
-	if in.installed, err = bootstrap.ReadInstalled(ctx, plane.States(), in.name, in.region); err != nil {
-		return err
-	}
-	if err := in.checkDowngrade(); err != nil {
-		return err
-	}
 	own := in.asm.Stacks[0]
 	// Set this here, because the control plane's cloud assembly from an earlier release does not enable termination protection.
 	own.TerminationProtection = true
@@ -464,9 +423,6 @@ func (in *installation) install(ctx context.Context, b *backend) (err error) {
 		for _, o := range retained {
 			in.streams.Notice("%s remains: %s %s", o.LogicalID, o.Resource.ResourceType, o.Resource.PhysicalID)
 		}
-		return err
-	}
-	if err := bootstrap.CheckRegion(ctx, plane.States(), in.name, in.region); err != nil {
 		return err
 	}
 	if err := bootstrap.Recall(ctx, plane.States(), own.Name, in.region); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -21,36 +22,40 @@ const (
 	roleNamesParameter = "ExecutionRoleNames"
 )
 
-// applyGuardrailFlags turns --role-path and --permissions-boundary into parameters.
-func (in *installation) applyGuardrailFlags() error {
-	for name, value := range map[string]string{rolePathParameter: in.f.RolePath, bootstrap.BoundaryParameter: in.f.Boundary} {
-		_, twice := in.parameters[name]
+// applyGuardrails turns --role-path and --permissions-boundary into parameters.
+func (f *bootstrapFlags) applyGuardrails() error {
+	for name, value := range map[string]string{rolePathParameter: f.RolePath, bootstrap.BoundaryParameter: f.Boundary} {
+		_, twice := f.parameters[name]
 		switch {
 		case value == "":
 		case twice:
 			return usage("the parameter "+name+" is also set by a flag", "Leave out --parameter "+name+".")
 		case value == onboarding.None:
-			in.parameters[name] = ""
+			f.parameters[name] = ""
 		default:
-			in.parameters[name] = value
+			f.parameters[name] = value
 		}
 	}
 	return nil
 }
 
 // checkGuardrails validates the flags that make the control plane comply with an organization's rules, such as --role-path. It also parses
-// the tags.
-func (f *bootstrapFlags) checkGuardrails() (err error) {
-	if f.BucketOnly && f.RolePath+f.Boundary+f.Standby != "" {
-		return usage("--bucket-only creates no role", "Leave out --role-path, --permissions-boundary and --standby.")
-	}
+// the tags. plane is the name of the control plane.
+func (f *bootstrapFlags) checkGuardrails(plane string) (err error) {
 	if f.NoRole && f.Standby != "" {
 		return usage("--standby changes the execution role, so it can't be combined with --no-execution-role", "")
 	}
+	if f.Standby != "" && f.Standby != onboarding.None {
+		name, region, _ := strings.Cut(f.Standby, "@")
+		if name == "" || name == plane || !regionName.MatchString(region) {
+			return usage("--standby takes the NAME@REGION of another control plane", "For example, pass --standby standby@us-west-2.")
+		}
+	}
+
 	if f.tags, err = parseTags(f.Tags); err != nil {
 		return err
 	}
-	return onboarding.CheckGuardrails(f.RolePath, f.Boundary)
+	return cmp.Or(diff.CheckStackTags(f.tags).Err(), onboarding.CheckGuardrails(f.RolePath, f.Boundary))
 }
 
 // parameter returns the value that a parameter of the control plane's stack will have after the bootstrap, or "" if the template's default
@@ -95,13 +100,10 @@ func (in *installation) readBefore(ctx context.Context, states *state.Store) (er
 
 // findStandby looks up the standby control plane that --standby names as NAME@REGION, and stores it in in.standby.
 func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err error) {
-	if in.f.Standby == "" || in.f.Standby == onboarding.None {
+	if in.f.Destroy || in.f.Standby == "" || in.f.Standby == onboarding.None {
 		return nil
 	}
 	name, region, _ := strings.Cut(in.f.Standby, "@")
-	if name == "" || region == "" || name == in.name {
-		return usage("--standby takes the NAME@REGION of another control plane", "For example, pass --standby standby@us-west-2.")
-	}
 	cfg.Region = region
 	in.standby, err = descriptor.FindStandby(ctx, cfg, name)
 	return err

@@ -177,9 +177,9 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 		}))
 		env, _, errs := environmentAt(t, server)
 		inv := newInvocation(env)
-		in, err := newInstallation(inv, &bootstrapFlags{Assembly: c.dir})
+		in := newInstallation(inv, &bootstrapFlags{Assembly: c.dir, parameters: map[string]string{}})
 		cfg, unread := awsConfig(t.Context(), GlobalFlags{})
-		if err := errors.Join(err, unread, in.findAssembly(t.Context(), inv)); err != nil {
+		if err := errors.Join(unread, in.findAssembly(t.Context(), inv)); err != nil {
 			t.Fatal(err)
 		}
 		in.region = cfg.Region

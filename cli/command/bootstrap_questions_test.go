@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,42 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
-
-func TestBucketOnlyCanNotBeDestroyed(t *testing.T) {
-	server := httptest.NewServer(bareAccount{T: t})
-	defer server.Close()
-	env, _, errs := environmentAt(t, server)
-	code := Run(t.Context(), env, []string{"bootstrap", "--bucket-only", "--destroy", "--yes"})
-	if code != ExitFailed || !strings.Contains(errs.String(), "never deletes the state bucket") {
-		t.Errorf("exit code %d:\n%s", code, errs)
-	}
-}
-
-func TestBootstrapWithDirectOffersTheStorageAlone(t *testing.T) {
-	server := httptest.NewServer(bareAccount{T: t})
-	defer server.Close()
-	for name, c := range map[string]struct {
-		flags                      bootstrapFlags
-		direct, terminal, wantOnly bool
-		answer                     string
-	}{
-		"accepted":            {direct: true, terminal: true, wantOnly: true},
-		"declined":            {direct: true, terminal: true, answer: "n"},
-		"without --direct":    {terminal: true},
-		"without a terminal":  {direct: true},
-		"with --yes":          {direct: true, terminal: true, flags: bootstrapFlags{change: changeFlags{Yes: true}}},
-		"with --destroy":      {direct: true, terminal: true, flags: bootstrapFlags{Destroy: true}},
-		"with a role's flags": {direct: true, terminal: true, flags: bootstrapFlags{Policies: []string{"arn:aws:iam::aws:policy/PowerUserAccess"}}},
-	} {
-		env, _, _ := environmentAt(t, server)
-		env.Streams.InTerminal = c.terminal
-		env.Streams.In = strings.NewReader(cmp.Or(c.answer, "y") + "\n")
-		err := offerStorageOnly(t.Context(), env.Streams, GlobalFlags{Direct: c.direct}, &c.flags)
-		if err != nil || c.flags.BucketOnly != c.wantOnly || c.flags.Assets != c.wantOnly {
-			t.Errorf("%s: --bucket-only is %t and --assets is %t, %v", name, c.flags.BucketOnly, c.flags.Assets, err)
-		}
-	}
-}
 
 func TestADeniedResponseBucketIsOnlyAWarning(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

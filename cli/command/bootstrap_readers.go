@@ -24,8 +24,6 @@ func (f *bootstrapFlags) checkReaders(g GlobalFlags) error {
 	switch {
 	case !f.ReadOnly.Requested():
 		return nil
-	case f.BucketOnly:
-		return usage("--bucket-only creates no role", "Pass --reader and --log-prefix to `slipway onboard` instead.")
 	case f.Destroy || g.Local:
 		return usage("--reader and --log-prefix can't be combined with --destroy or --local", "")
 	}

@@ -5,7 +5,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
@@ -51,19 +49,6 @@ func applyEnvironmentArgument(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// standsInForCDK reports whether a bootstrap is that of a script which deploys with --direct, and has no control plane to upgrade.
-func standsInForCDK(ctx context.Context, inv *invocation, f *bootstrapFlags) bool {
-	given := inv.cmd.Flags().Changed
-	saysMore := f.change.Yes || f.saysWhatToSetUp() || given("plane") || given("plane-region")
-	if !inv.global.Direct || inv.Streams.InTerminal || saysMore {
-		return false
-	}
-
-	// A role that may not look for a control plane could not upgrade one either.
-	err := findControlPlane(ctx, *inv.global)
-	return errors.Is(err, descriptor.ErrNoPlane) || awscall.Denied(err)
-}
-
 // chooseUnattended sets the flags that create the state bucket and the asset storage of a new account. It returns false if nothing is left
 // to create. In an account that has a state bucket, it prepares a further region itself.
 func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (bool, error) {
@@ -76,7 +61,7 @@ func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	case !missing.bucket && (missing.assets || missing.denial != nil):
 		return false, warnIfDenied(inv, cfg.Region, prepareFurtherRegion(ctx, inv, f, cfg, account, missing))
 	case !missing.bucket:
-		reportUnchanged(inv, account, cfg.Region, f.Assets)
+		reportUnchanged(inv, account, cfg.Region, false)
 		return false, nil
 	}
 
@@ -84,7 +69,7 @@ func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	case err != nil:
 		return false, diag.Diagnostics{{
 			Severity: diag.Error, Code: "approval_needed", Summary: "it is not known whether a control plane deploys to account " + account,
-			Detail: err.Error(), Next: "Allow iam:GetRole. If none does, you can also run `slipway bootstrap --bucket-only --assets --yes` once.",
+			Detail: err.Error(), Next: "Allow iam:GetRole. If none does, you can also run `slipway bootstrap --direct --yes` once.",
 		}}
 	case served != nil:
 		inv.Streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
@@ -93,7 +78,7 @@ func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	}
 
 	f.BucketOnly = true
-	f.Assets = f.Assets || missing.assets
+	f.Assets = missing.assets
 	return true, nil
 }
 
@@ -105,7 +90,7 @@ func reportUnchanged(inv *invocation, account, region string, adviseStorage bool
 }
 
 func storageCommand(region string) string {
-	return "slipway bootstrap --bucket-only --assets --region " + region
+	return "slipway bootstrap --direct --assets --region " + region
 }
 
 // prepareFurtherRegion creates the storage of a region that has none, and leaves the state bucket's settings alone. A region with state
@@ -128,7 +113,7 @@ func prepareFurtherRegion(ctx context.Context, inv *invocation, f *bootstrapFlag
 	// A control plane in another region of the account may deploy to this one, and its administrator chooses the storage.
 	ofControlPlane := bootstrap.StackName(inv.global.Plane)
 	if slices.ContainsFunc(stacks, func(s state.Ref) bool { return s.Region == cfg.Region || s.Stack == ofControlPlane }) {
-		reportUnchanged(inv, account, cfg.Region, missing.assets || f.Assets)
+		reportUnchanged(inv, account, cfg.Region, missing.assets)
 		return nil
 	}
 	if missing.denial != nil {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
@@ -26,30 +25,6 @@ import (
 
 // assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
 const assetStorageParameter = "AssetStorage"
-
-// saysWhatToSetUp reports whether a flag shows that the user means either the storage alone or a control plane.
-func (f *bootstrapFlags) saysWhatToSetUp() bool {
-	meantPlane := f.Destroy || f.NoRole || f.AllowDowngrade || len(f.Policies)+len(f.Parameters) > 0 || f.Assembly+f.RolePath+f.Boundary+f.Standby != ""
-	return f.BucketOnly || meantPlane || f.ReadOnly.Requested()
-}
-
-// offerStorageOnly asks a user of --direct whether the storage is enough, and then sets --bucket-only and --assets. It does not ask if a
-// flag shows that a control plane is meant.
-func offerStorageOnly(ctx context.Context, streams *views.Streams, g GlobalFlags, f *bootstrapFlags) error {
-	if !g.Direct || f.saysWhatToSetUp() {
-		return nil
-	}
-	streams.Notice("--direct needs no control plane, only what `slipway bootstrap --bucket-only --assets` creates.")
-	if f.change.Yes || !streams.InTerminal {
-		return nil
-	}
-	yes, err := streams.Ask(ctx, "Set up only the state bucket and the asset storage?")
-	if yes {
-		f.BucketOnly = true
-		f.Assets = true
-	}
-	return err
-}
 
 // prepareResponseBucket creates the bucket for the responses of custom resources, unless the state bucket is in the same region. Only
 // handlers without a route to the internet need it, so a denial is a warning.

@@ -29,7 +29,7 @@ func (in *installation) release() string {
 func (in *installation) checkDowngrade() error {
 	have := in.installed.Release
 	want := in.release()
-	if in.f.Destroy || !built.Older(want, have) {
+	if !built.Older(want, have) {
 		return nil
 	}
 	d := diag.Diagnostic{

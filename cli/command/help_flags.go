@@ -19,6 +19,8 @@ var everydayFlags = map[string][]string{
 	"plan":     {"all", "context", "exclusively", "out", "parameters", "policy"},
 	"rehearse": {"all", "context", "fail-at", "parameters", "print-policy"},
 	"destroy":  {"all", "context", "dry-run", "exclusively", "yes"},
+
+	"rollout run": {"approval-timeout", "context", "detach", "environments", "message", "parameters", "until-approval"},
 }
 
 // referenceFlags are the flags that only the manual's reference lists, because something else has superseded them, or because they exist
@@ -30,6 +32,7 @@ var referenceFlags = []string{
 	// These are superseded.
 	"deploy --watch", "deploy --no-logs", "watch --watch", "watch --detach", "watch --plan", "diff --recursive",
 	"import --migrate-from-cloudformation", "import --abort", "import --cfn-stack-name", "refactor --override-file",
+	"bootstrap --bucket-only",
 	// This one is cdk's.
 	"--no-previous-parameters",
 	// These are cdkd's.

@@ -109,3 +109,16 @@ func TestTheHelpShowsTheContextFlagWhereItFindsStacks(t *testing.T) {
 		}
 	}
 }
+
+func TestTheShortHelpOfARolloutLeavesOutDriversAndCallbacks(t *testing.T) {
+	cmd := commandAt(Tree(), "rollout run")
+
+	for _, flag := range strings.Fields("driver function callback organization-id rollout-id version-set repeatable policy policy-timeout") {
+		if strings.Contains(shortHelp(cmd), "--"+flag) {
+			t.Errorf("-h has --%s", flag)
+		}
+		if !strings.Contains(helpText(cmd), "--"+flag+" ") {
+			t.Errorf("--help lacks --%s", flag)
+		}
+	}
+}

@@ -121,6 +121,6 @@ func printMigrationCheck(ctx context.Context, inv *invocation, checked []tasks.C
 	direct := !served && adviseDirect(ctx, inv)
 	inv.Streams.MigrationCheck(checked)
 	if direct && slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict == tasks.VerdictReady }) {
-		inv.Streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --bucket-only --assets`.")
+		inv.Streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --direct`.")
 	}
 }

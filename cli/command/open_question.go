@@ -68,7 +68,7 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 	}
 	missing, err := missingSetUp(ctx, inv, cfg, account)
 	if missing.bucket || missing.assets {
-		err = runSetUp(ctx, inv, account, "--bucket-only", fmt.Sprint("--assets=", missing.assets))
+		err = runSetUp(ctx, inv, account, "--direct", fmt.Sprint("--assets=", missing.assets))
 	}
 	if err != nil {
 		return "", err
@@ -174,27 +174,6 @@ func wouldHideUserSettings() bool {
 	all, _ := projectContext() // A command with invalid settings has ended before it asks.
 	own, _ := synth.ProjectContext("", "")
 	return all["slipway"] != nil && own["slipway"] == nil
-}
-
-// chooseWhatToBootstrap asks a bootstrap without a mode whether it is for --direct or for a control plane. If it is for --direct, it sets
-// --bucket-only and --assets, and returns true.
-func chooseWhatToBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) (bool, error) {
-	if !inv.modeUnset || !inv.mayAsk || f.saysWhatToSetUp() || !hasNoControlPlane(ctx, *inv.global) {
-		return false, nil
-	}
-	choice, err := inv.Streams.Choose(ctx, "Where should your deploys run?", []views.Answer{directChoice, planeChoice})
-	switch {
-	case err != nil:
-		return false, err
-	case choice == views.Answer{}:
-		return false, refusal("not_approved", "nothing was created, because no mode was chosen",
-			"Repeat the command and choose one. `slipway bootstrap --bucket-only --assets` sets up --direct.")
-	case choice == planeChoice:
-		return false, nil
-	}
-	f.BucketOnly = true
-	f.Assets = true
-	return true, nil
 }
 
 // hasNoControlPlane reports whether AWS confirms that the control plane does not exist.

@@ -122,6 +122,7 @@ func TestACommandWithoutAModeAsks(t *testing.T) {
 		"a bare bootstrap":           {line: "bootstrap", typed: "1\nn\n", asks: true, says: declined},
 		"a dry run saves nothing":    {line: "bootstrap --dry-run", typed: "1\ny\n", asks: true, says: storage},
 
+		"not for a bootstrap with --direct":  {line: "bootstrap --direct", typed: "n\n", says: declined},
 		"not for a bootstrap of the storage": {line: "bootstrap --bucket-only --assets", typed: "n\n", says: declined},
 		"not after a denial":                 {newcomer: newcomer{ssmError: "AccessDeniedException"}, line: "deploy", says: []string{"AccessDeniedException"}},
 		"not after a server's error":         {newcomer: newcomer{ssmError: "InternalServerError"}, line: "deploy", says: []string{"InternalServerError"}},

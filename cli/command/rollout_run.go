@@ -62,11 +62,8 @@ Ctrl-C stops following the rollout, and does not cancel it. A control plane cont
 pauses until "slipway runs watch" or a decision resumes it, as it does after a crash.`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
 
-  # With a policy, in a job that ends when a person is needed
-  slipway rollout run flow.yaml --environments environments.yaml --policy order.cel --until-approval
-
-  # With a driver of your own, and the function that it calls
-  slipway rollout run canary.yaml --driver canary.star --function traffic=./traffic.sh --local`,
+  # In a job that ends when a person is needed
+  slipway rollout run flow.yaml --environments environments.yaml --until-approval`,
 		Args: oneArgument("the file of a FLOW"),
 		RunE: func(cmd *cobra.Command, args []string) error { return runRolloutRun(cmd.Context(), inv, f, args) },
 	}

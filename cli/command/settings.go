@@ -28,6 +28,8 @@ import (
 // The field is empty if that setting is not in effect.
 type appliedSettings struct {
 	profile, region, requireApproval string
+	// hasMode is true if the settings name a mode, even if a flag overrides it.
+	hasMode bool
 	// tags holds the stack tags from cdk.json. Some commands compare the app with the deployed stacks but have no --tags flag. Those
 	// commands take the tags from here.
 	tags map[string]string
@@ -112,6 +114,7 @@ func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) err
 		return nil
 	}
 	inv.modeUnset = false
+	inv.settings.hasMode = true
 	mode := strings.ToLower(s.Values[0])
 	if !slices.Contains([]string{"local", "direct", "control-plane"}, mode) {
 		return refusal("invalid_setting", describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)

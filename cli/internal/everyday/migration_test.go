@@ -123,7 +123,7 @@ func (m *migrationTest) createStacks() error {
 	if slices.ContainsFunc(m.stacks(), usesAssets) {
 		m.run("publish-assets").mustSucceed(m.t)
 		// The guide creates Slipway's own storage before a migration. Without it, the assets would have nowhere to move to.
-		m.slipway("bootstrap --bucket-only --assets --yes").mustSucceed(m.t)
+		m.slipway("bootstrap --direct --yes").mustSucceed(m.t)
 	}
 	// CloudFormation needs the nested stacks' templates in S3, and Slipway does not publish them.
 	for _, file := range must(filepath.Glob(m.path("*.nested.template.json"))) {

@@ -109,7 +109,7 @@ func (b Builder) confirm(ctx context.Context) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "not_approved", Summary: "the control plane was not built", Detail: "it was not approved",
-		Next: "For --direct, run `slipway bootstrap --bucket-only --assets`, which builds nothing. Otherwise " + installPackageAdvice,
+		Next: "For --direct, run `slipway bootstrap --direct`, which builds nothing. Otherwise " + installPackageAdvice,
 	}}
 }
 

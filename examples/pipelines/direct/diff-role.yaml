@@ -34,7 +34,7 @@ Resources:
                   token.actions.githubusercontent.com:aud: sts.amazonaws.com
                   token.actions.githubusercontent.com:sub: !Ref Subject
       Policies:
-        # The state bucket has the name that slipway bootstrap --bucket-only gives it, and the state has the default prefix.
+        # The state bucket has the name that slipway bootstrap --direct gives it, and the state has the default prefix.
         - PolicyName: slipway-diff
           PolicyDocument:
             Version: "2012-10-17"

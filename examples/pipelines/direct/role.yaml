@@ -39,7 +39,7 @@ Resources:
                   token.actions.githubusercontent.com:aud: sts.amazonaws.com
                   token.actions.githubusercontent.com:sub: !Ref Subject
       Policies:
-        # The buckets and the repository have the names that slipway bootstrap --bucket-only --assets gives them.
+        # The buckets and the repository have the names that slipway bootstrap --direct gives them.
         - PolicyName: slipway
           PolicyDocument:
             Version: "2012-10-17"

@@ -72,7 +72,7 @@ func TestTheFirstDeployNeedsOnlyItsQuestions(t *testing.T) {
 
 	// In a second region, bootstrap asks too, and creates nothing without consent.
 	for range 2 {
-		shown := converse("bootstrap --bucket-only --assets --region eu-west-1", 1, "n")
+		shown := converse("bootstrap --direct --region eu-west-1", 1, "n")
 		for _, storage := range []string{"asset bucket", "asset repository", "response bucket"} {
 			if !strings.Contains(shown, storage) {
 				t.Errorf("bootstrap does not list the %s", storage)

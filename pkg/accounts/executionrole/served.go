@@ -88,14 +88,31 @@ func (s Served) Explain(missing diag.Diagnostic) diag.Diagnostics {
 	return diag.Diagnostics{missing}
 }
 
-// ExplainMissingBucket returns an error of statebucket.Resolve without the advice to create a bucket, if the account is known to be served.
+// Unchecked returns the warning for an error of ServedBy.
+func Unchecked(account string, err error) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Warning, Code: "account_unchecked", Summary: "it is not known whether a control plane deploys to account " + account,
+		Detail: err.Error(),
+		Next:   "If one does, create no state bucket here, because each stack would get a second copy. Ask the account's administrator, or allow iam:GetRole.",
+	}
+}
+
+// ExplainMissingBucket returns an error of statebucket.Resolve. It keeps the advice to create a bucket only if the account is known not to
+// be served.
 func ExplainMissingBucket(ctx context.Context, cfg aws.Config, plane string, err error) error {
 	if !errors.Is(err, statebucket.ErrNone) {
 		return err
 	}
-	served, _ := ServedBy(ctx, cfg, plane) // The error stays as it is if the role can't be read.
-	if served == nil {
-		return err
+
+	missing := diag.From(err)[0]
+	switch served, unread := ServedBy(ctx, cfg, plane); {
+	case served != nil:
+		return fmt.Errorf("%w: %w", statebucket.ErrNone, served.Explain(missing))
+	case unread != nil:
+		missing.Detail += "; it is not known whether a control plane deploys to this account, because its execution role can't be read: " + unread.Error()
+		missing.Next = "Allow iam:GetRole and repeat the command, or ask the account's administrator. If a control plane deploys here, use the " +
+			"credentials of its account, without --direct. Only if none does, run `slipway bootstrap --direct --yes`."
+		return fmt.Errorf("%w: %w", statebucket.ErrNone, diag.Diagnostics{missing})
 	}
-	return fmt.Errorf("%w: %w", statebucket.ErrNone, served.Explain(diag.From(err)[0]))
+	return err
 }

@@ -144,7 +144,7 @@ func (s Store) CheckRegion(ctx context.Context) *diag.Diagnostic {
 	}
 	if awscall.Code(err) == "NoSuchBucket" {
 		d.Detail += " does not exist"
-		d.Next = "Unless its subnets have a route to the internet, run `slipway bootstrap --bucket-only --region " + region + "` in account " + home.Owner + "."
+		d.Next = "Unless its subnets have a route to the internet, run `slipway bootstrap --direct --assets=false --region " + region + "` in account " + home.Owner + "."
 		return d
 	}
 	d.Detail += " can't be read: " + awscall.Code(err)

@@ -90,7 +90,7 @@ func TestAHandlerRespondsInItsOwnRegionIfItCan(t *testing.T) {
 	}{
 		"a second region":           {"eu-west-1", always(0, ""), regionalBucket, "eu-west-1", ""},
 		"the state bucket's region": {"us-east-1", always(0, ""), "state", "us-east-1", ""},
-		"no response bucket":        {"eu-west-1", always(http.StatusNotFound, "NoSuchBucket"), "state", "us-east-1", "bootstrap --bucket-only --region eu-west-1"},
+		"no response bucket":        {"eu-west-1", always(http.StatusNotFound, "NoSuchBucket"), "state", "us-east-1", "bootstrap --direct --assets=false --region eu-west-1"},
 		"the permissions of 0.4.0":  {"eu-west-1", always(http.StatusForbidden, "AccessDenied"), "state", "us-east-1", "s3:GetObject"},
 		"a signer that can't write": {"eu-west-1", signerDenied, "state", "us-east-1", ""},
 	} {

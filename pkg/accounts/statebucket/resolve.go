@@ -82,7 +82,7 @@ func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choi
 		case at.presence == missing:
 			return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 				Severity: diag.Error, Code: "state_bucket_missing", Summary: "there is no state bucket " + c.Bucket, Detail: "it is named by " + c.From,
-				Next: "Correct the name, or create the bucket with `slipway bootstrap --bucket-only --state-bucket " + c.Bucket + "`.",
+				Next: "Correct the name, or create the bucket with `slipway bootstrap --direct --state-bucket " + c.Bucket + "`.",
 			}})
 		case at.presence == denied:
 			return Found{}, accessDeniedError(c.Bucket, account, at.err)
@@ -121,7 +121,7 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 		return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 			Severity: diag.Error, Code: "state_bucket_missing", Summary: "account " + r.account + " has no state bucket",
 			Detail: "there is no bucket " + name + ", and no other bucket is configured",
-			Next:   "For --direct, create it with `slipway bootstrap --bucket-only --assets`. To use another bucket, pass --state-bucket.",
+			Next:   "For --direct, create it with `slipway bootstrap --direct`. To use another bucket, pass --state-bucket.",
 		}})
 	case now.presence == missing && before.presence == denied:
 		return Found{}, accessDeniedError(legacy, r.account, before.err)

@@ -49,7 +49,7 @@ func HowToCreate(t asset.Target, redirected bool) string {
 	cdk := is(CDKNames(qualifier, t.Account, t.Region))
 	switch {
 	case cdk && redirected, is(OwnNames(t.Account, t.Region)):
-		return "Run `slipway bootstrap --bucket-only --assets --region " + t.Region + "` to create asset storage."
+		return "Run `slipway bootstrap --direct --assets --region " + t.Region + "` to create asset storage."
 	case !cdk:
 		return "Create the " + t.String() + ", or deploy the stack that creates it first. The app's stack synthesizer chooses this name."
 	}

@@ -14,8 +14,8 @@ func TestTheAdviceNamesACommandThatCreatesTheTarget(t *testing.T) {
 		redirected         bool
 		want               string
 	}{
-		{"cdk-hnb659fds-assets-111122223333-eu-west-1", "", true, "`slipway bootstrap --bucket-only --assets --region eu-west-1`"},
-		{"cdkd-assets-111122223333-eu-west-1", "", false, "`slipway bootstrap --bucket-only --assets --region eu-west-1`"},
+		{"cdk-hnb659fds-assets-111122223333-eu-west-1", "", true, "`slipway bootstrap --direct --assets --region eu-west-1`"},
+		{"cdkd-assets-111122223333-eu-west-1", "", false, "`slipway bootstrap --direct --assets --region eu-west-1`"},
 		{"cdk-hnb659fds-assets-111122223333-eu-west-1", "", false, "`slipway onboard --assets-only --region eu-west-1` with credentials of account 111122223333"},
 		{"", "cdk-team1-container-assets-111122223333-eu-west-1", false, "`slipway onboard --assets-only --region eu-west-1 --qualifier team1`"},
 		{"cdk-hnb659fds-assets-999999999999-eu-west-1", "", true, "Create the bucket cdk-hnb659fds-assets-999999999999-eu-west-1"},

@@ -25,7 +25,7 @@ func assetStorage(code, message string) (finding, bool) {
 		return f, true
 	}
 	f.advice = "Create asset storage in the stack's account and region: run `slipway onboard --assets-only` with credentials of that account. " +
-		"With --direct in your own account, run `slipway bootstrap --bucket-only --assets`."
+		"With --direct in your own account, run `slipway bootstrap --direct --assets`."
 	return f, code == codes.AssetStorageNotFound || storageNotFound.MatchString(message)
 }
 

@@ -26,7 +26,7 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 			r.Ops = []*timeline.Op{op}
 		}
 	}
-	const bootstrap = "slipway bootstrap --bucket-only --assets --region eu-west-1"
+	const bootstrap = "slipway bootstrap --direct --assets --region eu-west-1"
 	for _, c := range []struct {
 		name    string
 		fail    func(*timeline.Run)

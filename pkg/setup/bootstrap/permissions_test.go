@@ -73,7 +73,7 @@ func setUp(t *testing.T, cfg aws.Config, b storage.Bucket) (created bool, err er
 	return p.New, err
 }
 
-// bucketPermissions returns the IAM policy that `bootstrap --bucket-only` needs to find, create and configure the state bucket. The command
+// bucketPermissions returns the IAM policy that `bootstrap --direct --assets=false` needs to find, create and configure the state bucket. The command
 // also looks for a bucket with the legacy name, which contains the region, but never creates one. The policy omits sts:GetCallerIdentity,
 // which needs no permission.
 func bucketPermissions(partition, bucket, account, region string) iampolicy.Document {
@@ -88,7 +88,7 @@ func bucketPermissions(partition, bucket, account, region string) iampolicy.Docu
 	)
 }
 
-// TestCreatingTheStateBucketNeedsTheDocumentedPermissions compares the AWS calls of `bootstrap --bucket-only` with the IAM policy from
+// TestCreatingTheStateBucketNeedsTheDocumentedPermissions compares the AWS calls of `bootstrap --direct --assets=false` with the IAM policy from
 // bucketPermissions. The account starts with no state bucket, with an unconfigured one, with one that has the legacy name, or with both.
 func TestCreatingTheStateBucketNeedsTheDocumentedPermissions(t *testing.T) {
 	const account, region, key = "111122223333", "eu-west-1", "AKIAEXAMPLE"

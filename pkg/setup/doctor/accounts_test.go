@@ -99,7 +99,7 @@ func TestTheAssetStorageOfTheOwnAccountIsChecked(t *testing.T) {
 		marked, plane bool
 		want          []string
 	}{
-		{"a fresh account", nil, false, false, []string{"warning `slipway bootstrap --bucket-only --assets --region eu-west-1`"}},
+		{"a fresh account", nil, false, false, []string{"warning `slipway bootstrap --direct --assets --region eu-west-1`"}},
 		{"a fresh account with a control plane", nil, false, true, []string{"warning `slipway onboard --assets-only --region eu-west-1`"}},
 		{"after slipway onboard", []string{cdk.Bucket, cdk.Repository}, false, false, []string{"ok " + cdk.Repository}},
 		{"after cdk bootstrap", bootstrapped, false, false, []string{"ok " + cdk.Repository, "warning `cdk gc` would delete"}},

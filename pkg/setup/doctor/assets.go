@@ -77,7 +77,7 @@ func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Confi
 	if x.cdkStorageOnly {
 		commands = append(commands, x.parameterCommand("AssetStorage=slipway")+" for the control plane")
 	}
-	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --bucket-only --assets --region "+region+"`") + ", and deploy each stack again."
+	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --direct --assets --region "+region+"`") + ", and deploy each stack again."
 	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
 	if err != nil {
 		x.addCheck(name, finding.Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)

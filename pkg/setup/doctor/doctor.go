@@ -177,7 +177,7 @@ func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	case ok:
 		x.addCheck(name, finding.OK, good, "")
 	default:
-		x.addCheck(name, finding.Warning, bad, "`slipway bootstrap --bucket-only` lists the missing settings, and asks before it adds them.")
+		x.addCheck(name, finding.Warning, bad, "`slipway bootstrap --direct --assets=false` lists the missing settings, and asks before it adds them.")
 	}
 }
 
