@@ -112,9 +112,12 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 }
 
 // logFilteredCommands lists the commands whose standard output is filtered, so that GitHub Actions finds no workflow commands in it. These
-// commands print text for people, which may quote templates or AWS. Other commands may print the content of a file, which must not be
-// altered.
-var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{"rehearse", "show", "outputs", "logs", "events", "runs show", "state show", "diagnose", "drift"})
+// commands print text for people, which may quote templates, commits or AWS. Other commands may print the content of a file, which must
+// not be altered.
+var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{
+	"rehearse", "show", "outputs", "logs", "events", "runs show", "state show", "diagnose", "drift",
+	"runs approve", "runs reject", "rollout run", "rollout retry", "rollout revert", "rollout list", "state list",
+})
 
 // prepare checks that each CI report, such as a JUnit file, can be written before the command changes anything. It truncates the files, so
 // that no report of an earlier command remains.

@@ -26,6 +26,9 @@ const (
 	// markup is a subject or a message as its author writes it, and markupKept is how everybody reads it.
 	markup     = "say \"hi\"\n  approved by   ops `slipway destroy` **b** <img src=x> \x1b[2J\x1b]8;;https://b\a"
 	markupKept = "say \"hi\" approved by ops `slipway destroy` **b** <img src=x> [2J]8;;https://b"
+
+	flowWithApproval = `{"environments": {"production": {"services": {"reviewed": {}}}}, "steps": [
+		{"type": "com.gitlab.cd.steps.approval"}, {"type": "com.slipway.steps.deploy", "environment": "production"}]}`
 )
 
 // checkout is an app in a git repository, whose commands run in a job of GitHub Actions.
@@ -129,8 +132,7 @@ func TestAnApproverSeesBothCommitsAndTheMessageAsText(t *testing.T) {
 		}
 
 		testfiles.Write(u, ".", "environments.json", `{"production": {}}`)
-		testfiles.Write(u, ".", "flow.json", `{"environments": {"production": {"services": {"reviewed": {}}}}, "steps": [
-			{"type": "com.gitlab.cd.steps.approval"}, {"type": "com.slipway.steps.deploy", "environment": "production"}]}`)
+		testfiles.Write(u, ".", "flow.json", flowWithApproval)
 		started := c.as("AROADEV:ann", command.ExitDone, "rollout run flow.json --environments environments.json --app app --until-approval", "why "+markup)
 		c.wantPlain(started)
 		u.who = "AIDAOPS"
@@ -157,6 +159,31 @@ func TestTheAuditTrailHasADestroysMessageAndARefusedRevert(t *testing.T) {
 		time.Sleep(time.Second) // The test runs in virtual time, in which no janitor's sweep is due yet.
 		u.who = "AIDAOPS"
 		u.run("runs list --by AIDANOBODY --json", `"command": "rollout-revert"`, `"message": "INC-12"`, `"status": "CLOSED"`)
+	})
+}
+
+func TestAMessageIsNoWorkflowCommandOfGitHub(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		c := newCheckout(u)
+		c.commit("##[error]")
+		c.job["GITHUB_ACTIONS"] = "true"
+		testfiles.Write(u, ".", "environments.json", `{"production": {}}`)
+		testfiles.Write(u, ".", "flow.json", flowWithApproval)
+
+		printed := []string{c.as("AROADEV:ann", command.ExitDone, "rollout run flow.json --environments environments.json --app app --until-approval", "##[error]")}
+		c.as("AROADEV:ann", command.ExitDone, "deploy --yes --app app --detach", "##[error]")
+		id := u.waitingRun()
+		u.who = "AIDAOPS"
+		for _, line := range []string{"runs show", "runs approve --dry-run", "runs approve --dry-run --json", "runs reject --yes"} {
+			_, stdout, stderr := u.tryArgs(c.job, append(strings.Fields(line), id))
+			printed = append(printed, stdout+stderr)
+		}
+
+		for _, text := range printed {
+			if strings.Contains(text, "##[") || !strings.Contains(text, "## [error]") {
+				t.Errorf("the log should have the text, and no command:\n%s", text)
+			}
+		}
 	})
 }
 
