@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -29,6 +31,8 @@ type activity struct {
 	absent map[string]bool
 	// findings holds the results of finished drift checks, and of the runs that have changed a drifted stack since. The key is the run's ID.
 	findings map[string]findings
+	// planChecks has the checks that a run has made under --on-drift, by the run's ID. See checksOf.
+	planChecks map[string][]runlog.Header
 	// abandoned holds the IDs of the unfinished runs whose process has died.
 	abandoned map[string]bool
 	// examined is the time of the last search for abandoned runs, in Unix milliseconds.
@@ -39,7 +43,10 @@ type activity struct {
 }
 
 func newActivity(log *runchanges.History) *activity {
-	return &activity{log: log, headers: map[string]runlog.Header{}, absent: map[string]bool{}, findings: map[string]findings{}}
+	return &activity{
+		log: log, headers: map[string]runlog.Header{}, absent: map[string]bool{}, findings: map[string]findings{},
+		planChecks: map[string][]runlog.Header{},
+	}
 }
 
 func (a *activity) add(list ...runlog.Header) {
@@ -60,6 +67,49 @@ func (a *activity) list(ctx context.Context, f runlog.Filter) ([]runlog.Header, 
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
 	return list, nil
+}
+
+// pollAll rereads the unfinished runs of all stacks. It also reads new runs, newest first, until it reaches a run that is already cached.
+// It returns the runs that it has listed.
+func (a *activity) pollAll(ctx context.Context) ([]runlog.Header, error) {
+	wasOpen := a.open()
+	open, err := a.list(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return nil, err
+	}
+	limit := newestPerPoll
+	var newest []runlog.Header
+	if len(a.headers) == 0 {
+		limit = initialHeaders
+	}
+	for ; ; limit *= 4 {
+		if newest, err = a.list(ctx, runlog.Filter{Limit: limit}); err != nil {
+			return nil, err
+		}
+		if len(a.headers) == 0 || len(newest) < limit || limit >= maxListed || a.headers[newest[len(newest)-1].RunID].RunID != "" {
+			break
+		}
+	}
+	seen := slices.Concat(open, newest)
+	stillOpen := collections.Set(collections.Map(open, func(run runlog.Header) string { return run.RunID }))
+	var ended []string
+	for _, run := range wasOpen {
+		if stillOpen[run.RunID] {
+			continue
+		}
+		// A command such as a drift check starts one child run for each stack. A child run has its parent's creation time, so a listing of
+		// the newest runs may miss it. Remember each parent that has ended, so that its children can be listed by the parent's ID.
+		ended = append(ended, run.RunID)
+		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
+			family, err := a.list(ctx, runlog.Filter{Root: run.RunID})
+			if err != nil {
+				return nil, err
+			}
+			seen = append(seen, family...)
+		}
+	}
+	a.add(seen...)
+	return seen, a.read(ctx, ended)
 }
 
 // fetch reads the summaries of the given runs, and of the deployments that those runs belong to. It skips a run that is already known to
@@ -167,6 +217,9 @@ type history struct {
 	// unreached holds the deployments that include this stack but have not started to deploy it. Such a deployment is either still waiting,
 	// or ended before it got to this stack.
 	unreached []runlog.Header
+	// plans holds the finished plans and deployments of this stack that have --on-drift. ownChecks and nestedChecks hold their checks, as
+	// far as those have been read.
+	plans, ownChecks, nestedChecks []runlog.Header
 }
 
 // byStack groups the cached runs by stack. If the argument named only is not nil, byStack puts all runs under that one stack, which may be
@@ -206,13 +259,39 @@ func (a *activity) byStack(only *addrs.StackRef) map[addrs.StackRef]*history {
 			if !reached[visit{h.RunID, ref}] && (only == nil || *only == ref) {
 				of(ref).unreached = append(of(ref).unreached, h)
 			}
+
+			if only != nil && addrs.Outermost(*only) == ref {
+				ref = *only
+			}
+			if hasOnDrift(h) && h.Status == runlog.StatusClosed {
+				of(ref).plans = append(of(ref).plans, h)
+			}
+		}
+
+		for _, check := range a.planChecks[h.RunID] {
+			outer := addrs.Outermost(check.Stack)
+			if only != nil && isWithin(check.Stack, *only) {
+				outer = *only
+			}
+			if s := of(outer); outer == check.Stack {
+				s.ownChecks = append(s.ownChecks, check)
+			} else {
+				s.nestedChecks = append(s.nestedChecks, check)
+			}
 		}
 	}
 	for _, s := range all {
 		slices.SortFunc(s.own, newestFirst)
 		slices.SortFunc(s.unreached, newestFirst)
+		slices.SortFunc(s.plans, newestFirst)
+		slices.SortFunc(s.ownChecks, newestFirst)
 	}
 	return all
+}
+
+// isWithin reports whether a stack is another one, or is nested in it.
+func isWithin(stack, outer addrs.StackRef) bool {
+	return stack.Account == outer.Account && stack.Region == outer.Region && strings.HasPrefix(stack.Name+"~", outer.Name+"~")
 }
 
 // requested returns the stacks that a deployment was asked to deploy, as listed in its summary h. Release 0.2.0 did not record that list.

@@ -5,8 +5,8 @@
 // while a page is open. The tests in web/test drive the page in Chromium.
 //
 //   - home.go lists the stacks, and stack.go serves the page of one. Both join what package stackview reads of the bucket (view.go) with
-//     the headers of runs (activity.go), into a row for each stack (row.go, drift.go).
-//   - runs.go lists the runs. run.go and runtabs.go serve the page of one, and approval.go its approval.
+//     the headers of runs (activity.go), into a row for each stack (row.go, drift.go). stack_drift.go and stack_history.go serve two tabs.
+//   - runs.go lists the runs. run.go and runtabs.go serve the page of one, changes.go its diff, and approval.go its approval.
 //   - rollouts.go serves rollouts, board.go the board, and plans.go orders the changes of a plan by their risk.
 //   - guard.go authenticates requests.
 package console
@@ -50,6 +50,8 @@ type Options struct {
 	AllowActions bool
 	Caller       string
 	Reader       diagnosis.Reader
+	// CompleteCommands, if set, adds the flags of the user's mode to the commands that a message suggests.
+	CompleteCommands func(message string) string
 	// NextLink, if set, is called with a new sign-in link each time the previous one is used.
 	NextLink func(link string)
 }
@@ -66,6 +68,7 @@ type Server struct {
 	rollouts   lruCache[watchedRollout]
 	stacks     lruCache[watchedStack]
 	home       home
+	runList    runList
 	accounts   stackstate.AccountCache
 	records    deployed.Cache
 	lastChange lastChange
@@ -84,6 +87,7 @@ func New(p plane.Plane, o Options) *Server {
 		"GET /api/about":                   s.about,
 		"GET /api/stacks":                  s.listStacks,
 		"GET /api/stack":                   s.stack,
+		"GET /api/stack/terms":             s.searchTerms,
 		"GET /api/stack/template":          s.stackQueryHandler(stackview.Template),
 		"GET /api/stack/importers":         s.stackQueryHandler(stackview.Importers),
 		"GET /api/runs/{id}/plan":          s.plan,

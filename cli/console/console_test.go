@@ -68,7 +68,7 @@ func (w *world) expect(status int, request, header string) {
 
 var (
 	reads = []string{
-		"GET /api/stacks", "GET /api/stack", "GET /api/stack/template", "GET /api/stack/importers", "GET /api/runs/r/plan", "GET /api/runs/r/approval",
+		"GET /api/stacks", "GET /api/stack", "GET /api/stack/terms", "GET /api/stack/template", "GET /api/stack/importers", "GET /api/runs/r/plan", "GET /api/runs/r/approval",
 		"GET /api/about", "GET /api/runs", "GET /api/runs/r", "GET /api/runs/r/diff", "GET /api/runs/r/state", "GET /api/rollouts", "GET /api/rollouts/1", "GET /api/rollouts/1/plans", "GET /api/board",
 		"GET /api/board/progress",
 	}

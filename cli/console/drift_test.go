@@ -1,49 +1,109 @@
 package console
 
 import (
-	"slices"
+	"cmp"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func TestAFindingEndsWhenALaterRunCreatesOrDeletesItsResource(t *testing.T) {
+// pastOfData is a run log with finished runs of the stack Data, one a second.
+type pastOfData struct {
+	*world
+	seconds int64
+}
+
+// add stores a run. Each event has the subject of its ID in the field ID. A plan is a top-level run with --on-drift.
+func (p *pastOfData) add(command runlog.Command, events ...runlog.Event) {
+	p.seconds++
+	at := time.Unix(p.seconds, 0)
+	id := fmt.Sprint("run", p.seconds)
 	stack := stackNamed("Data")
-	a := newActivity(nil)
-	events := map[string][]runlog.Event{}
-	add := func(id string, command runlog.Command, list ...runlog.Event) {
-		a.add(runlog.Header{
-			RunID: id, Root: id, Stack: stack, Command: command, Status: runlog.StatusClosed, Result: runlog.ResultSucceeded,
-			CreatedAt: time.Unix(int64(len(events)), 0),
+	h := runlog.Header{
+		RunID: id, Root: id, Kind: runlog.KindStack, Stack: stack, Command: command, Status: runlog.StatusClosed, Result: runlog.ResultSucceeded,
+		CreatedAt: at, FinishedAt: at,
+	}
+	if command == runlog.CommandPlan {
+		h.Kind, h.Stack = runlog.KindDeployment, addrs.StackRef{}
+		h.Audit = &runlog.Audit{Stacks: []runlog.AuditedStack{{StackRef: stack}}, Options: []string{"onDrift"}}
+	}
+	if _, err := p.log.CreateRun(p.t.Context(), h); err != nil {
+		p.t.Fatal(err)
+	}
+
+	for i, e := range events {
+		e.ID, e.RunID, e.Time = runlog.EventID(1, e.ID, e.Type, i), id, at.Add(time.Duration(i)*time.Millisecond)
+		e.Stack, e.Account, e.Region = stack.Name, stack.Account, stack.Region
+		if err := p.log.Append(p.t.Context(), e); err != nil {
+			p.t.Fatal(err)
+		}
+	}
+}
+
+// drift returns the stack's status and its findings, as its page has them.
+func (p *pastOfData) drift() string {
+	ctx, stack := p.t.Context(), stackNamed("Data")
+	w := &watchedStack{activity: newActivity(p.server.history)}
+	if err := cmp.Or(w.poll(ctx, stack, initialStackRuns), p.server.readDrift(ctx, w, stack)); err != nil {
+		p.t.Fatal(err)
+	}
+
+	runs := w.historyOf(stack)
+	words := []string{cmp.Or(w.driftOf(stack, runs), &drift{Status: "not checked"}).Status}
+	for _, r := range p.server.driftTabOf(w, runs).Drifted {
+		for _, d := range r.Properties {
+			words = append(words, r.LogicalID+"."+d.Path)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+func TestWhatLaterRunsDoToTheFindingsOfACheck(t *testing.T) {
+	checked := func(check string) runlog.Event { return runlog.Event{ID: check, Type: runlog.DriftChecked} }
+	found := func(check, id, properties string) runlog.Event {
+		return runlog.Event{ID: check, Type: runlog.Drifted, LogicalID: id, Action: tasks.Modified, Message: properties}
+	}
+	done := func(opID, action string, overwritten, reverted []string) runlog.Event {
+		return runlog.Event{ID: opID, Type: runlog.OpDone, LogicalID: "Jobs", Action: action, Overwritten: overwritten, Reverted: reverted}
+	}
+	undone := done("Jobs.undo", "update", nil, nil)
+	a, b := []string{"A"}, []string{"B"}
+
+	for name, c := range map[string]struct {
+		command runlog.Command
+		events  []runlog.Event
+		want    string
+	}{
+		"an update of something else keeps them": {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", nil, nil)}, "drifted Jobs.A Jobs.B"},
+		"an update ends what it overwrites":      {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, nil)}, "drifted Jobs.B"},
+		"without findings the check is outdated": {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, b)}, "outdated"},
+		"a rollback undoes no revert of drift":   {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, b), undone}, "drifted Jobs.A"},
+		"a replacement ends them":                {runlog.CommandDeploy, []runlog.Event{done("Jobs", "replace", nil, nil)}, "outdated"},
+		"a replacement that is rolled back does not": {
+			runlog.CommandDeploy, []runlog.Event{done("Jobs", "replace", nil, nil), undone}, "drifted Jobs.A Jobs.B",
+		},
+		"a destroy ends the check":              {runlog.CommandDestroy, nil, "not checked"},
+		"the check of a plan takes their place": {runlog.CommandPlan, []runlog.Event{found("x", "News", "C"), checked("x")}, "drifted News.C"},
+		"only a plan's last check counts":       {runlog.CommandPlan, []runlog.Event{found("x", "News", "C"), checked("x"), checked("y")}, "in sync"},
+		"a plan that ends before its check":     {runlog.CommandPlan, nil, "drifted Jobs.A Jobs.B"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := &pastOfData{world: newWorld(t, false)}
+			p.add(runlog.CommandDeploy, done("Jobs", "create", nil, nil))
+			p.add(tasks.Drift, found("Jobs", "Jobs", "A, B"), checked("stack"))
+			p.add(c.command, c.events...)
+
+			if got := p.drift(); got != c.want {
+				t.Errorf("the stack's drift is %q, want %q", got, c.want)
+			}
 		})
-		events[id] = list
 	}
-	done := func(action, id string) runlog.Event {
-		return runlog.Event{Type: runlog.OpDone, Action: action, LogicalID: id}
-	}
-	drifted := func(id string) runlog.Event { return runlog.Event{Type: runlog.Drifted, LogicalID: id} }
-	want := func(status string, ids ...string) {
-		t.Helper()
-		runs := a.byStack(nil)[stack]
-		for unread := a.unreadForDrift(runs); len(unread) > 0; unread = a.unreadForDrift(runs) {
-			a.findings[unread[0].RunID] = findingsOf(events[unread[0].RunID])
-		}
-		got := collections.Map(a.stillDrifted(runs, runs.lastCheck()[0]), func(e runlog.Event) string { return e.LogicalID })
-		if d := a.driftOf(stack, runs); !slices.Equal(got, ids) || d.Status != status || d.Count != len(ids) {
-			t.Errorf("the stack is %+v with the findings %q, want %s with %q", d, got, status, ids)
-		}
-	}
-	add("first", runlog.CommandDeploy, done("create", "Jobs"), done("create", "News"))
-	add("check", tasks.Drift, drifted("Jobs"), drifted("News"), runlog.Event{Type: runlog.DriftChecked})
-	want("drifted", "Jobs", "News")
-	add("repair", runlog.CommandDeploy, done("create", "Jobs"), done("update", "News"))
-	want("drifted", "News")
-	add("removal", runlog.CommandDeploy, done("delete", "News"))
-	want("in sync")
 }
 
 func TestARefusedRequestKeepsTheResultOfTheLastCheck(t *testing.T) {

@@ -111,45 +111,9 @@ func (s *Server) listStacks(ctx context.Context, r *http.Request) (any, error) {
 	return out, err
 }
 
-// poll rereads the unfinished runs. It also reads new runs, newest first, until it reaches a run that is already cached.
+// poll reads the new and the unfinished runs, and notes the stacks that they name.
 func (h *home) poll(ctx context.Context) error {
-	wasOpen := h.open()
-	open, err := h.list(ctx, runlog.Filter{Open: true})
-	if err != nil {
-		return err
-	}
-	limit := newestPerPoll
-	var newest []runlog.Header
-	if len(h.headers) == 0 {
-		limit = initialHeaders
-	}
-	for ; ; limit *= 4 {
-		if newest, err = h.list(ctx, runlog.Filter{Limit: limit}); err != nil {
-			return err
-		}
-		if len(h.headers) == 0 || len(newest) < limit || limit >= maxListed || h.headers[newest[len(newest)-1].RunID].RunID != "" {
-			break
-		}
-	}
-	seen := slices.Concat(open, newest)
-	stillOpen := collections.Set(collections.Map(open, func(run runlog.Header) string { return run.RunID }))
-	var ended []string
-	for _, run := range wasOpen {
-		if stillOpen[run.RunID] {
-			continue
-		}
-		// A command such as a drift check starts one child run for each stack. A child run has its parent's creation time, so a listing of
-		// the newest runs may miss it. Remember each parent that has ended, so that its children can be listed by the parent's ID.
-		ended = append(ended, run.RunID)
-		if run.Kind == runlog.KindDeployment && run.Command != runlog.CommandPlan && purposeOf(run) != query {
-			family, err := h.list(ctx, runlog.Filter{Root: run.RunID})
-			if err != nil {
-				return err
-			}
-			seen = append(seen, family...)
-		}
-	}
-	h.add(seen...)
+	seen, err := h.pollAll(ctx)
 	for _, run := range seen {
 		for _, ref := range append(requested(run), run.Stack) {
 			if _, known := h.named[ref]; !known && ref.Name != "" && purposeOf(run) == changing {
@@ -157,7 +121,7 @@ func (h *home) poll(ctx context.Context) error {
 			}
 		}
 	}
-	return h.read(ctx, ended)
+	return err
 }
 
 // list refreshes the cached list of the stacks in the state bucket, if a refresh is due.

@@ -3,14 +3,17 @@ package console
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -148,6 +151,12 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 		n.Links = s.can.RunLinks(w.Runs[0].Header)
 	}
 	names := w.Stacks()
+	hasDrift := map[string]bool{}
+	for _, run := range w.Runs {
+		found := driftedOps(run)
+		n.Ops = append(n.Ops, found...)
+		hasDrift[run.RunID] = len(found) > 0
+	}
 	for _, run := range w.Runs {
 		if run.Status != "" {
 			h := headingOf(run, w.root)
@@ -158,13 +167,19 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 			n.Runs = append(n.Runs, h)
 		}
 		for _, op := range run.Ops {
-			if op.Revision <= since {
+			if op.Revision <= since && !hasDrift[op.Child] {
 				continue
 			}
 			if _, known := w.sources[op.Source]; !known {
 				w.sources[op.Source] = s.options.Reader.Source(op.Origin)
 			}
 			sent := *op
+			if hash := assetname.Key(op.Name); op.Action == string(plan.ActionPublish) && len(hash) == sha256.Size*2 {
+				sent.Name = "asset " + hash[:8] // The app has given it no name.
+			}
+			if hasDrift[op.Child] && op.Status == timeline.Succeeded {
+				sent.Status = drifted
+			}
 			sent.Source = w.sources[op.Source]
 			n.Ops = append(n.Ops, sent)
 		}

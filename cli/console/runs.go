@@ -1,11 +1,14 @@
 package console
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
@@ -16,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// To build the list of runs, the console reads minListed run summaries at first. If it needs more, it reads up to maxListed.
+// The list of runs has up to minListed rows at first. To fill it, the console reads up to maxListed run summaries.
 const (
 	minListed = 100
 	maxListed = 6400
@@ -172,40 +175,84 @@ func number(r *http.Request, name string) int {
 	return max(0, n)
 }
 
+// runList caches the newest runs for the list of runs. Most of them get no row, because a deployment has a run for each of its stacks.
+type runList struct {
+	mu sync.Mutex
+	*activity
+	// searched is how many of the newest runs have been listed at once. complete is true if there were fewer.
+	searched int
+	complete bool
+}
+
+// newest returns the cached runs, newest first. It reads older ones until the given number of them have a row.
+func (l *runList) newest(ctx context.Context, rows int, hasRow func(runlog.Header) bool) ([]runlog.Header, error) {
+	if _, err := l.pollAll(ctx); err != nil {
+		return nil, err
+	}
+	if l.searched == 0 {
+		l.searched = initialHeaders
+		l.complete = len(l.headers) < initialHeaders
+	}
+
+	for {
+		headers := slices.Collect(maps.Values(l.headers))
+		if !l.hasOlder() || len(slices.DeleteFunc(slices.Clone(headers), func(h runlog.Header) bool { return !hasRow(h) })) >= rows {
+			slices.SortFunc(headers, func(a, b runlog.Header) int {
+				return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), cmp.Compare(b.RunID, a.RunID))
+			})
+			return headers, nil
+		}
+
+		older, err := l.list(ctx, runlog.Filter{Limit: 4 * l.searched})
+		if err != nil {
+			return nil, err
+		}
+		l.add(older...)
+		l.searched *= 4
+		l.complete = len(older) < l.searched
+	}
+}
+
+func (l *runList) hasOlder() bool { return !l.complete && l.searched < maxListed }
+
 // listRuns lists the top-level runs that change stacks. If the query parameter "all" is set, it also lists plans, dry runs and read-only
 // commands.
 func (s *Server) listRuns(ctx context.Context, r *http.Request) (any, error) {
-	return s.runsAmong(ctx, max(number(r, "limit"), minListed), r.URL.Query().Has("all"))
-}
-
-func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error) {
-	limit = min(limit, maxListed)
-	headers, err := s.plane.Log().ListRuns(ctx, runlog.Filter{Limit: limit})
-	if err != nil {
-		return nil, fmt.Errorf("listing the runs: %w", err)
+	limit := max(number(r, "limit"), minListed)
+	all := r.URL.Query().Has("all")
+	hasRow := func(h runlog.Header) bool {
+		purpose := purposeOf(h)
+		return h.RunID == h.Root && (purpose == changing || (all && purpose != query))
 	}
+
+	l := &s.runList
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.activity == nil || len(l.headers) > maxCachedHeaders {
+		l.activity = newActivity(s.history)
+		l.searched = 0
+	}
+	// A quarter of the limit fills a screen. More would make each first request read all runs.
+	headers, err := l.newest(ctx, limit/4, hasRow)
+	if err != nil {
+		return nil, err
+	}
+
 	stacks := map[string][]addrs.StackRef{}
 	for _, h := range headers {
 		stacks[h.Parent] = append(stacks[h.Parent], h.Stack)
 		stacks[h.RunID] = append(stacks[h.RunID], requested(h)...)
 	}
-	list := []*heading{}
-	for _, h := range headers {
-		if purpose := purposeOf(h); h.RunID != h.Root || purpose == query || purpose != changing && !all {
-			continue
-		}
+
+	rows := slices.DeleteFunc(slices.Clone(headers), func(h runlog.Header) bool { return !hasRow(h) })
+	list := []heading{}
+	for _, h := range rows[:min(len(rows), limit)] {
 		entry := headingOf(&timeline.Run{Header: h}, h)
 		entry.describeWait(timeline.WaitingRun(h, headers))
 		entry.describeStacks(stacks[h.RunID])
-		list = append(list, &entry)
+		list = append(list, entry)
 	}
-	more := len(headers) == limit && limit < maxListed
-	// The list is empty, because all runs that were read have been filtered out. The list omits some commands, and the per-stack runs
-	// within a deployment. Try again with more runs.
-	if more && len(list) == 0 {
-		return s.runsAmong(ctx, 4*limit, all)
-	}
-	return map[string]any{"runs": list, "more": more, "now": s.now()}, nil
+	return map[string]any{"runs": list, "more": len(rows) > limit || l.hasOlder(), "now": s.now()}, nil
 }
 
 func (h *heading) describeStacks(stacks []addrs.StackRef) {

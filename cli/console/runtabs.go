@@ -6,11 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
-	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
-	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/plan/valuediff"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -50,35 +46,6 @@ func valueText(v any) string {
 		return ""
 	}
 	return string(text)
-}
-
-// diff returns the redacted property changes of a run, keyed by "{run}/{logical ID}".
-func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
-	w, release, err := s.watch(ctx, r.PathValue("id"))
-	defer release()
-	if err != nil {
-		return nil, err
-	}
-	byRun, err := runchanges.Read(ctx, s.plane, w.Runs, w.changes)
-	if err != nil {
-		return nil, err
-	}
-	options := fullValues
-	options.Names = &constructnames.Index{}
-	for _, run := range w.Runs { // A value may come from another stack of the deployment.
-		for _, op := range run.Ops {
-			options.Names.Add(run.Stack, op.LogicalID, op.Origin)
-		}
-	}
-	out := map[string][]difference{}
-	for runID, stored := range byRun {
-		for id, properties := range planview.Properties(stored.Changes, options) {
-			if len(properties) > 0 {
-				out[runID+"/"+id] = collections.Map(properties, differenceOf)
-			}
-		}
-	}
-	return out, nil
 }
 
 // stateRow is one row in the table of a stack's state: a resource, an output or an explanatory note. Properties are not shown, because

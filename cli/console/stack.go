@@ -13,9 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/consolelink"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
@@ -27,8 +25,6 @@ const (
 	initialStackRuns = 50
 	// stackRunsPerPoll is how many runs each later poll reads.
 	stackRunsPerPoll = 5
-	// maxNested is how many nested stacks are searched for the results of a drift check.
-	maxNested = 50
 )
 
 // watchedStack is the server's cached data about a stack whose page is open.
@@ -40,9 +36,10 @@ type watchedStack struct {
 	depth int
 	// older is true if the stack's history has more than depth runs.
 	older bool
-	// driftAsOf is the ID of the newest finished run, a drift check or a later change, that the drifted field reflects.
-	driftAsOf string
-	drifted   []driftedResource
+	drift watchedDrift
+	// outerDeploy is the last successful deploy of the outermost stack, if this one is nested. outerSearched is true after the first search.
+	outerDeploy   *runlog.Header
+	outerSearched bool
 }
 
 // stackPage is the response for the page of a stack.
@@ -52,27 +49,17 @@ type stackPage struct {
 	Row     *row             `json:"row,omitempty"`
 	Details *stackview.Stack `json:"details,omitempty"`
 	// Links maps each logical ID to the URL of the resource in the AWS console.
-	Links   map[string]string `json:"links,omitempty"`
-	Drifted []driftedResource `json:"drifted,omitempty"`
+	Links map[string]string `json:"links,omitempty"`
+	driftTab
+	// Rollback is pastRun.Rollback of the last deploy.
+	Rollback string `json:"rollback,omitempty"`
 	// History has the stack's runs, newest first.
-	History []heading `json:"history,omitempty"`
+	History []pastRun `json:"history,omitempty"`
 	// Older is true if the stack has older runs than those in History.
 	Older    bool     `json:"older,omitempty"`
 	Problems []string `json:"problems,omitempty"`
 	// Freezes are the stack's current and coming freezes.
 	Freezes []freeze.Notice `json:"freezes,omitempty"`
-}
-
-// driftedResource is a resource that differed in the last drift check.
-type driftedResource struct {
-	Stack     string `json:"stack"`
-	LogicalID string `json:"logicalId"`
-	// Name is the construct path within the stack. It is set if the drift check's report has one.
-	Name   string `json:"name,omitempty"`
-	Type   string `json:"type"`
-	Status string `json:"status"`
-	// Properties lists the drifted properties. Their values are included only if the caller can read the drift check's report.
-	Properties []difference `json:"properties,omitempty"`
 }
 
 func stackOf(r *http.Request) addrs.StackRef {
@@ -102,7 +89,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 		return nil, w.query.err
 	}
 	if runsErr == nil {
-		runsErr = s.readEarlierDeploys(ctx, w, ref)
+		runsErr = cmp.Or(w.readEarlierDeploys(ctx), w.readOuterDeploy(ctx, ref), s.readDrift(ctx, w, ref))
 	}
 	out := s.pageOf(w, ref)
 	if out.Row.Status == "not deployed" && len(out.History) == 0 && out.Row.Lock == nil && cmp.Or(runsErr, w.query.err) == nil {
@@ -140,9 +127,8 @@ func (w *watchedStack) poll(ctx context.Context, ref addrs.StackRef, depth int) 
 	return w.read(ctx, ids)
 }
 
-// readEarlierDeploys reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs. It
-// also reads the findings of the last drift check.
-func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref addrs.StackRef) error {
+// readEarlierDeploys reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs.
+func (w *watchedStack) readEarlierDeploys(ctx context.Context) error {
 	details := cmp.Or(w.details, &stackview.Stack{})
 	changes := w.changes
 	var ids []string
@@ -153,91 +139,21 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ad
 	// Avoid reading the stack's details a second time. The fetch above has raised w.changes, which would trigger that read, but the details
 	// already reflect the fetched runs.
 	w.changes = changes
-	runs := w.historyOf(ref)
-	if err != nil || len(runs.lastCheck()) == 0 {
-		return err
-	}
-	matters := func(h runlog.Header) bool { return isClosedCheck(h) || isClosedChange(h) }
-	newest := first(runs.own, matters).RunID
-	if newest == w.driftAsOf {
-		return nil
-	}
-	nested, err := readEach(details.Nested[:min(len(details.Nested), maxNested)], func(name string) ([]runlog.Header, error) {
-		return w.list(ctx, runlog.Filter{Stack: addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: stackRunsPerPoll})
-	})
-	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !matters(h) })...)
-	w.changes = changes
-	if err != nil {
-		return err
-	}
-	runs = w.historyOf(ref)
-	for unread := w.unreadForDrift(runs); len(unread) > 0; unread = w.unreadForDrift(runs) {
-		if err := w.readFindings(ctx, unread); err != nil {
-			return err
-		}
-	}
-	w.driftAsOf = newest
-	w.drifted = s.driftedResources(ctx, w.activity, runs)
-	return nil
+	return err
 }
 
 func (w *watchedStack) historyOf(ref addrs.StackRef) *history {
 	return cmp.Or(w.byStack(&ref)[ref], &history{})
 }
 
-// driftedResources lists the resources in which a drift check found drift. The property values come from the check's full result, which a
-// control plane gives only to the caller who ran the check.
-func (s *Server) driftedResources(ctx context.Context, a *activity, runs *history) (list []driftedResource) {
-	checks := runs.lastCheck()
-	var report tasks.DriftReport
-	if s.can.TaskReport != nil {
-		if r, err := s.can.TaskReport(ctx, checks[0].Root); err == nil {
-			_ = format.Unmarshal(r.Body, &report) // The error is ignored: without a drift report, the property names are taken from the run's events.
-			report = report.Masked()
-		}
-	}
-	for _, h := range checks {
-		reported := map[string]tasks.Finding{}
-		var paths map[string]string
-		for _, stack := range report.Stacks {
-			if h.Stack == (addrs.StackRef{Account: cmp.Or(stack.Account, h.Stack.Account), Region: stack.Region, Name: stack.Stack}) {
-				paths = stack.ConstructPaths
-				for _, f := range stack.Resources {
-					reported[f.LogicalID] = f
-				}
-			}
-		}
-		for _, e := range a.stillDrifted(runs, h) {
-			res := driftedResource{Stack: h.Stack.Name, LogicalID: e.LogicalID, Type: e.ResourceType, Status: e.Action, Properties: driftDifferences(reported[e.LogicalID])}
-			if path := paths[e.LogicalID]; path != "" {
-				res.Name = addrs.InStack(h.Stack.Name, e.LogicalID, path)
-			}
-			if len(res.Properties) == 0 && e.Message != "" {
-				res.Properties = collections.Map(strings.Split(e.Message, ", "), func(name string) difference { return difference{Path: name} })
-			}
-			list = append(list, res)
-		}
-	}
-	return list
-}
-
-// driftDifferences converts a drift finding to the differences that the page shows. In each difference, Old is the expected value and New
-// is the actual value.
-func driftDifferences(f tasks.Finding) (list []difference) {
-	for _, d := range f.Differences {
-		list = append(list, difference{Path: d.Path, Old: valueText(d.Expected), New: valueText(d.Actual)})
-	}
-	return list
-}
-
 func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 	runs := w.historyOf(ref)
 	entry := stackview.Entry{StackRef: ref, ETag: unknownETag}
-	out := stackPage{Drifted: w.drifted, Older: w.older}
+	out := stackPage{driftTab: s.driftTabOf(w, runs), Older: w.older}
 	for _, h := range runs.own {
 		run := w.headingOf(h)
 		run.Direct = s.history.IsDirect(h.RunID)
-		out.History = append(out.History, run)
+		out.History = append(out.History, pastRun{heading: run, Rollback: rollbackOf(h, runs)})
 	}
 	if w.details != nil {
 		details := *w.details
@@ -254,13 +170,17 @@ func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 			}
 			start, _ := time.Parse(time.RFC3339, past.StartedAt) // an invalid timestamp parses as the zero time
 			end, _ := time.Parse(time.RFC3339, past.FinishedAt)
-			out.History = append(out.History, heading{
+			out.History = append(out.History, pastRun{heading: heading{
 				ID: past.RunID, Command: runlog.Command(past.Command), Standing: past.Result, Stack: ref, Start: millis(start), End: millis(end), Absent: true,
-			})
+			}})
 		}
 	}
-	slices.SortStableFunc(out.History, func(a, b heading) int { return cmp.Compare(cmp.Or(b.Opened, b.Start), cmp.Or(a.Opened, a.Start)) })
+	slices.SortStableFunc(out.History, func(a, b pastRun) int { return cmp.Compare(cmp.Or(b.Opened, b.Start), cmp.Or(a.Opened, a.Start)) })
 	out.Row = new(w.rowOf(entry, runs, w.query.at, s.time()))
+	w.followOuterDeploy(out.Row, entry.ETag != "")
+	if last := out.Row.Last; last != nil {
+		out.Rollback = rollbackOf(w.headers[last.ID], runs)
+	}
 	return out
 }
 

@@ -253,6 +253,17 @@ export interface Change {
   properties?: Difference[];
   destructive?: boolean;
   followers?: Change[];
+  key?: string;
+  effect?: string;
+}
+
+export interface RunDiff {
+  changes: Change[];
+  note?: string;
+}
+
+export interface PastRun extends Heading {
+  rollback?: string;
 }
 
 export interface Permission {
@@ -414,7 +425,9 @@ export interface StackPage extends Digested {
   details?: StackDetails;
   links?: Record<string, string>;
   drifted?: { stack: string; logicalId: string; name?: string; type: string; status: string; properties?: Difference[] }[];
-  history?: Heading[];
+  driftNotes?: string[];
+  rollback?: string;
+  history?: PastRun[];
   older?: boolean;
   freezes?: Freeze[];
 }

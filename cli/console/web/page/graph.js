@@ -4,11 +4,27 @@
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { keysOfList, useViewport } from "./grid.js";
 import { card, edgesOf, layOut } from "./layout.js";
-import { html, joined, shortType, sign, tone } from "./parts.js";
+import { html, joined, plural, shortType, sign, tone } from "./parts.js";
 import { adjust, place } from "./place.js";
 
-/** @param {string} text @param {number} most */
-const tail = (text, most) => (text.length > most ? `…${text.slice(1 - most)}` : text);
+const ruler = new OffscreenCanvas(1, 1).getContext("2d");
+/** Where the texts of a card begin. */
+const indent = 28;
+
+/** Shortens a text until it fits on a card. @param {string} text @param {number} size of the font @param {(kept: number) => string} cut */
+function fitted(text, size, cut) {
+  if (!ruler) return text;
+  ruler.font = `${size}px Inter, system-ui, sans-serif`;
+  let shown = text;
+  for (let kept = Math.min(text.length, 40); kept > 1 && ruler.measureText(shown).width > card.width - indent - 6; ) shown = cut(--kept);
+  return shown;
+}
+
+/** The end of a name tells most. @param {string} name */
+const nameOnCard = (name) => fitted(name, 12, (kept) => `…${name.slice(-kept)}`);
+
+/** @param {string} type */
+const typeOnCard = (type) => fitted(type, 11, (kept) => `${type.slice(0, kept)}…`);
 
 /** @param {{ layout: Layout, selected?: string }} props */
 function Cards({ layout, selected }) {
@@ -20,8 +36,8 @@ function Cards({ layout, selected }) {
   }) => html`<g key=${key} class="node ${tone(op.status)} ${key === selected ? "chosen" : ""}"
       transform="translate(${x} ${y})" onClick=${() => adjust({ selected: key })}>
     <title>${op.name}: ${op.status}</title><rect width=${card.width} height=${card.height} rx="7" />
-    <text class="sign" x="10" y="26">${sign(op.status)}</text><text x="28" y="18">${tail(op.name, 19)}</text>
-    <text class="wave" x="28" y="33">${(shortType(op.type) || op.action).replace(/^(.{19}).{2,}/, "$1…")}</text>
+    <text class="sign" x="10" y="26">${sign(op.status)}</text><text x=${indent} y="18">${nameOnCard(op.name)}</text>
+    <text class="wave" x=${indent} y="33">${typeOnCard(shortType(op.type) || op.action)}</text>
     ${critical && html`<text class="critical" x=${card.width - 14} y="4">◆</text>`}</g>`;
   return html`<svg aria-hidden="true" width=${layout.width} height=${layout.height}>
     ${Object.entries(edgesOf(layout, selected)).map(([kind, d]) => html`<path class="edge ${kind}" d=${d} />`)}
@@ -86,9 +102,15 @@ function Tiles(sight) {
 }
 
 /** @param {Tab} props */
-export function Graph({ tasks }) {
+export function Graph({ tasks: matching }) {
   const view = useViewport();
-  const { selected } = place.value;
+  const { selected, q, only } = place.value;
+  // An app has many assets, which would push its resources off the screen. Those that are published appear only on request.
+  const tasks = useMemo(
+    () => matching.filter(({ key, op }) => q || only || key === selected || op.action !== "publish" || op.status !== "succeeded"),
+    [matching, selected],
+  );
+  const hidden = matching.length - tasks.length;
   const layout = useMemo(() => layOut(tasks, view.width), [tasks, view.width]);
   const keys = [...layout.nodes.keys()];
   const node = layout.nodes.get(selected ?? "");
@@ -117,5 +139,5 @@ export function Graph({ tasks }) {
     }
     ${cards ? html`<${Cards} layout=${layout} selected=${selected} />` : html`<${Tiles} layout=${layout} selected=${selected} top=${view.top} width=${view.width} height=${view.height} />`}
   </div>
-  <p class="legend">${!cards && "Search or filter to see names. "}← and → follow dependencies.<span class="critical">critical path</span></p>`;
+  <p class="legend">${!cards && "Search or filter to see names. "}${hidden > 0 && `The graph leaves out ${plural(hidden, "published asset")}. `}← and → follow dependencies.<span class="critical">critical path</span></p>`;
 }

@@ -1,66 +1,65 @@
 // The runs of a stack, each with its diff.
-/** @import { Change, Difference, Heading, News, StackTab } from "../types.ts" */
+/** @import { PastRun, RunDiff as Diff, StackTab } from "../types.ts" */
 import { useQuery } from "./api.js";
 import { bodyRow, commit, headRow, name, outcome, prose, purposeLabel, when } from "./cells.js";
-import { badge, freshness, html, Toggle, valuesWithheld } from "./parts.js";
-import { adjust, href, place, searched } from "./place.js";
+import { badge, freshness, html, Toggle } from "./parts.js";
+import { adjust, href, place, searched, textsOf } from "./place.js";
 import { change } from "./plans.js";
 import { by } from "./requester.js";
-import { keyOf } from "./schedule.js";
 
 const heads = ["Status", "Run", "Outcome", "By", "Commit", "Started", "Diff"];
 
-/** @param {{ run: Heading }} props */
+/** @param {{ run: PastRun }} props */
 function RunDiff({ run }) {
-  /** @type {ReturnType<typeof useQuery<News>>} */
-  const news = useQuery(`runs/${run.id}`, run.standing);
-  /** @type {ReturnType<typeof useQuery<Record<string, Difference[]>>>} */
-  const diff = useQuery(`runs/${run.id}/diff`, run.standing);
-  if (!news.value || diff.loading) return freshness({ problem: news.problem });
-  const ops = news.value.ops?.filter((op) => op.run === run.id && (op.id === op.logicalId || run.command !== "deploy")) ?? [];
-  /** @type {Change[]} */
-  const changes = ops.map((op) => ({
-    stack: "",
-    name: op.name,
-    type: op.type ?? "",
-    action: op.action,
-    notes: op.status === "succeeded" ? undefined : [op.status],
-    properties: diff.value?.[keyOf(run.id, op.logicalId)] ?? op.properties?.map((path) => ({ path, old: "", new: "" })),
-  }));
-  const withheld = diff.value && ops.some((op) => op.properties && !diff.value?.[keyOf(run.id, op.logicalId)]);
-  const { created, updated, replaced, deleted } = run.counts;
-  const none = created || updated || replaced || deleted ? "The run's events have expired." : "The run changed no resource.";
-  return html`<div class="plan" role="group" aria-label="Changes of the run">${diff.problem && freshness(diff)}
-    ${changes.length ? html`<ol class="changes">${changes.map(change)}</ol>` : html`<p>${none}</p>`}${withheld && html`<small>${valuesWithheld}</small>`}</div>`;
+  /** @type {ReturnType<typeof useQuery<Diff>>} */
+  const known = useQuery(`runs/${run.id}/diff`, `${run.standing} ${run.rollback}`);
+  if (!known.value) return freshness(known);
+  const { changes, note } = known.value;
+  return html`<div class="plan" role="group" aria-label="Changes of the run">${freshness(known)}
+    ${changes.length > 0 && html`<ol class="changes">${changes.map(change)}</ol>`}${note && html`<small>${note}</small>`}</div>`;
 }
 
-/** @param {Heading} run */
-function rows(run) {
-  const open = place.value.selected === run.id;
+/** @param {PastRun} run @returns {unknown[]} */
+function cells(run) {
   const title = run.absent
     ? html`<b>${name(run.command)}</b>`
     : html`<a href=${href({ run: run.id })}>${run.command}</a> ${purposeLabel(run)}${run.direct && html`<span class="label">--direct</span>`}`;
-  const button = html`<button aria-expanded=${open} onClick=${() => adjust({ selected: open ? undefined : run.id })}>${open ? "Hide" : "Show"} diff</button>`;
-  const line = bodyRow([
-    run.id,
-    badge(run.standing),
+  return [
+    html`${badge(run.standing)}${run.rollback && html`<small>${run.rollback}</small>`}`,
     title,
     run.absent ? html`<small>cdkd ran it, or its log is not available</small>` : prose(outcome(run)),
     by(run),
     commit(run),
     when(run.start),
-    !run.absent && !run.purpose && button,
-  ]);
+  ];
+}
+
+/** @param {PastRun} run */
+function rows(run) {
+  const open = place.value.selected === run.id;
+  const button = html`<button aria-expanded=${open} onClick=${() => adjust({ selected: open ? undefined : run.id })}>${open ? "Hide" : "Show"} diff</button>`;
+  const line = bodyRow([run.id, ...cells(run), !run.absent && !run.purpose && button]);
   return [line, open && html`<tr key="diff" class="opened"><td colspan=${heads.length}><${RunDiff} key=${run.id} run=${run} /></td></tr>`];
 }
 
-/** @param {StackTab} props */
-export function History({ page, older }) {
+/** @param {PastRun[]} runs @param {string} none */
+const runTable = (runs, none) =>
+  runs.length
+    ? html`<table aria-label="History">${headRow(heads)}<tbody>${runs.flatMap(rows)}</tbody></table>`
+    : html`<p class="empty">${none}</p>`;
+
+/** A search also finds the resources and properties in the diffs, open or not. @param {{ runs: PastRun[], query: string }} props */
+function Matches({ runs, query }) {
+  /** @type {ReturnType<typeof useQuery<Record<string, string[]>>>} */
+  const terms = useQuery(`stack/terms?${query}`, runs.map((run) => run.standing).join());
   const matches = searched();
-  const runs =
-    page.history?.filter(
-      (r) => (!r.purpose || place.value.all) && matches(r.id, r.command, r.standing, r.owner, r.requester, r.commit, r.subject),
-    ) ?? [];
-  return html`${runs.length ? html`<table aria-label="History">${headRow(heads)}<tbody>${runs.flatMap(rows)}</tbody></table>` : html`<p class="empty">No run matches.</p>`}
+  const found = runs.filter((r) => matches(r.id, r.owner, r.commit, ...textsOf(cells(r)), ...(terms.value?.[r.id] ?? [])));
+  return html`${terms.problem && freshness(terms)}${runTable(found, terms.loading ? "Searching…" : "No run matches.")}`;
+}
+
+/** @param {StackTab} props */
+export function History({ page, query, older }) {
+  const runs = page.history?.filter((r) => !r.purpose || place.value.all) ?? [];
+  return html`${place.value.q ? html`<${Matches} runs=${runs} query=${query} />` : runTable(runs, "No run has changed this stack.")}
     <div class="legend"><${Toggle} name="all" label="Show dry runs and read-only runs" />${page.older && html`<button onClick=${older}>Older runs</button>`}</div>`;
 }

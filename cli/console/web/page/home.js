@@ -4,7 +4,7 @@ import { useRefreshable } from "./api.js";
 import { Attention } from "./attention.js";
 import { bodyRow, driftBadge, headRow, lockHolder, running, stackHref, stackLink, when } from "./cells.js";
 import { badge, freshness, html, plural, problemList, RefreshButton, Search, Title, useAccounts } from "./parts.js";
-import { adjust, href, place, searched } from "./place.js";
+import { adjust, href, place, searched, textsOf } from "./place.js";
 import { by } from "./requester.js";
 import { grouped } from "./schedule.js";
 
@@ -16,11 +16,10 @@ const heads = ["Stack", "Status", "Last deploy", "By", "Commit", "Drift", "Locke
 const statusesOf = (r) => [r.status, ...(r.drift?.count ? ["drifted"] : []), ...(r.lock ? ["locked"] : [])];
 
 /** @param {Row} r @param {boolean} partial is true while runs are still being read, so that their absence means nothing yet */
-function row(r, partial) {
+function cells(r, partial) {
   const { last, drift } = r;
   const pending = html`<small>…</small>`;
-  return bodyRow([
-    r.name,
+  return [
     stackLink(r),
     partial && !last && r.status === "deployed" ? pending : html`<span title=${r.problem}>${badge(r.status)}</span>`,
     last ? html`<a class="plain" href=${href({ run: last.id })}>${when(last.end ?? last.opened ?? last.start)}</a>` : when(r.modified),
@@ -32,7 +31,7 @@ function row(r, partial) {
         ? pending
         : html`<small>not checked</small>`,
     lockHolder(r.lock),
-  ]);
+  ];
 }
 
 /** @param {Row[]} rows are sorted by account and region @param {number} limit @param {boolean} partial */
@@ -42,7 +41,7 @@ function groups(rows, limit, partial) {
     const shown = group.slice(0, Math.max(0, left));
     left -= group.length;
     if (!shown.length) return null;
-    return html`<tbody key=${title}><tr class="place"><th scope="rowgroup" colspan=${heads.length}>${title} <small>${plural(group.length, "stack")}</small></th></tr>${shown.map((r) => row(r, partial))}</tbody>`;
+    return html`<tbody key=${title}><tr class="place"><th scope="rowgroup" colspan=${heads.length}>${title} <small>${plural(group.length, "stack")}</small></th></tr>${shown.map((r) => bodyRow([r.name, ...cells(r, partial)]))}</tbody>`;
   });
 }
 
@@ -57,7 +56,7 @@ function filter(key, label, all, values) {
 export function Home() {
   /** @type {ReturnType<typeof useRefreshable<Overview>>} */
   const known = useRefreshable("stacks?");
-  const { account, region, group, status, all } = place.value;
+  const { account, region, group, status, all, q } = place.value;
   const stacks = known.value?.stacks ?? [];
   const partial = Boolean(known.value?.partial);
   const matches = searched();
@@ -66,7 +65,7 @@ export function Home() {
     (r) =>
       (!group || r.group === group) &&
       (!status || statusesOf(r).includes(status)) &&
-      matches(r.name, r.account, r.region, r.status, r.last?.owner, r.last?.requester, r.has?.commit, r.has?.subject, r.mark),
+      (!q || matches(r.name, r.account, r.region, r.last?.owner, r.has?.commit, ...statusesOf(r), ...textsOf(cells(r, partial)))),
   );
   const runs = known.value?.runs?.filter((run) => !account || run.accounts?.includes(account)) ?? [];
   useAccounts([...placed.map((r) => r.account), ...runs.flatMap((run) => run.accounts ?? [])]);

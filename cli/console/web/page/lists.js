@@ -5,7 +5,7 @@ import { ask, listsAreSlower, useWatch } from "./api.js";
 import { Board } from "./board.js";
 import { commit, name, outcome, prose, purposeLabel, runTitle, table, when } from "./cells.js";
 import { badge, freshness, html, joined, Search, span, Title, Toggle, useAccounts, withCode } from "./parts.js";
-import { href, place, searched } from "./place.js";
+import { href, place, searched, textsOf } from "./place.js";
 import { by } from "./requester.js";
 
 /** @param {Parameters<typeof table>} content */
@@ -28,14 +28,14 @@ function runRow(run, now) {
 
 export function RunList() {
   const [limit, setLimit] = useState(100);
-  const { all } = place.value;
+  const { all, q } = place.value;
   /** @type {() => Promise<{ value: { runs: Heading[], more: boolean, now: number } }>} */
   const look = async () => ({ value: await ask(`runs?limit=${limit}${all ? "&all" : ""}`) });
-  const known = useWatch(look, (listsAreSlower * limit) / 100, [limit, all]);
+  const known = useWatch(look, listsAreSlower, [limit, all]);
   const { runs, more, now = 0 } = known.value ?? {};
   const matches = searched();
-  const shown = runs?.filter((r) =>
-    matches(r.id, r.command, r.standing, r.purpose, r.owner, r.requester, r.commit, r.subject, r.stacks?.join(" "), r.accounts?.join(" ")),
+  const shown = runs?.filter(
+    (r) => !q || matches(r.owner, r.commit, r.stacks?.join(" "), r.accounts?.join(" "), ...textsOf(runRow(r, now))),
   );
   useAccounts(shown?.flatMap((r) => [r.stack.account, ...(r.accounts ?? [])]) ?? []);
   const rows = shown?.map((r) => runRow(r, now));
@@ -66,7 +66,7 @@ export function RolloutList() {
   const rollouts = known.value?.[0];
   const matches = searched();
   const rows = rollouts
-    ?.filter((r) => matches(r.id, r.flow, r.status, r.caller, r.requester, r.commit, r.subject, r.stacks?.join(" ")))
+    ?.filter((r) => matches(r.id, r.flow, r.status, r.caller, r.requester, r.commit, ...textsOf(rolloutRow(r))))
     .map(rolloutRow);
   const none = rollouts?.length ? "No rollout matches." : "No rollout yet: slipway rollout run starts one.";
   const progress = known.value ? JSON.stringify(known.value) : known.problem;

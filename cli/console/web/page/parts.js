@@ -128,9 +128,6 @@ export function freshness({ value, problem, heard }) {
 /** Shows the errors of optional data sources. @param {string[]} [problems] */
 export const problemList = (problems) => problems?.map((text) => html`<p class="notice warn" role="alert">${withCode(text)}</p>`);
 
-export const valuesWithheld =
-  "Some values are not shown. The run's plan has expired, or you neither requested it nor have state-pull in your admission rule.";
-
 /** The accounts of what the page shows, for the header. */
 export const accountsShown = signal(/** @type {string[]} */ ([]));
 

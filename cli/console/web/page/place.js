@@ -28,3 +28,14 @@ export function searched() {
   return (/** @type {(string | undefined)[]} */ ...texts) =>
     words.every((word) => texts.some((text) => text?.toLowerCase().includes(word)));
 }
+
+/**
+ * Returns the texts that some markup shows, so that a search finds whatever the user reads. It does not look into components.
+ * @param {unknown} markup
+ * @returns {string[]}
+ */
+export function textsOf(markup) {
+  if (typeof markup === "string" || typeof markup === "number") return [`${markup}`];
+  if (Array.isArray(markup)) return markup.flatMap(textsOf);
+  return markup ? textsOf(/** @type {import("preact").VNode} */ (markup).props?.children) : [];
+}

@@ -1,7 +1,7 @@
 // The plans of an approval request, with the riskiest changes first.
 /** @import { Change, Difference, Permission, StepPlan } from "../types.ts" */
 import { useState } from "preact/hooks";
-import { actionLabel, html, joined, lastWord, shortType, withCode } from "./parts.js";
+import { actionLabel, badge, html, joined, lastWord, shortType, withCode } from "./parts.js";
 import { claimedSource } from "./requester.js";
 
 /** How many harmless changes a plan shows until the user asks for all. */
@@ -32,11 +32,12 @@ function property(d, action) {
 function entry(c, follows) {
   const heading = html`<span class="action">${actionLabel(c.action)}</span> <b title=${c.logicalId}>${c.name}</b>${" "}
     <small>${joined(" in ", shortType(c.type), c.stack)}</small> ${c.notes && html`<small>(${withCode(c.notes.join("; "))})</small>`}
-    ${c.data && html`<span class="risk toned bad">${withCode(c.data)}</span>`}`;
+    ${c.effect && badge(c.effect)}${c.data && html`<span class="risk toned bad">${withCode(c.data)}</span>`}`;
   const followers =
     c.followers && html`<ol class="followers" aria-label="Changes that follow">${c.followers.map((f) => entry(f, true))}</ol>`;
-  if (!c.properties) return html`<li><div class="plain">${heading}</div>${followers}</li>`;
-  return html`<li><details open=${c.action !== "create" && !follows}><summary>${heading}</summary>
+  const kind = c.effect && "without-effect";
+  if (!c.properties) return html`<li class=${kind}><div class="plain">${heading}</div>${followers}</li>`;
+  return html`<li class=${kind}><details open=${c.action !== "create" && !follows}><summary>${heading}</summary>
     <ol>${c.properties.map((d) => property(d, c.action))}</ol></details>${followers}</li>`;
 }
 

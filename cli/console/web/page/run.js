@@ -18,7 +18,7 @@ const tabs = Object.entries({ Timeline, Graph, Resources, Events, Diff, State })
 const tabNames = tabs.map(([name]) => name);
 /** How many stacks of a run get a link below its title. */
 const stacksLinked = 8;
-const statuses = ["succeeded", "running", "retrying", "unfinished", "failed", "skipped", "pending"];
+const statuses = ["succeeded", "drifted", "running", "retrying", "unfinished", "failed", "skipped", "pending"];
 
 /** @param {{ id: string }} props */
 export function RunPage({ id }) {
@@ -43,7 +43,7 @@ function filtered(all) {
   return [...all.values()].filter(
     ({ op, stack, critical }) =>
       (!only || (only === "critical" ? critical : op.status === only)) &&
-      matches(op.name, op.logicalId, op.type, op.physicalId, op.source, op.action, stack),
+      matches(op.name, op.logicalId, op.type, op.physicalId, op.source, op.action, op.status, stack),
   );
 }
 
@@ -113,7 +113,7 @@ function Summary({ run, all }) {
   const filter = (value, kind, label) => html`<button key=${value} class="filter ${kind}" aria-pressed=${only === value}
     onClick=${() => adjust({ only: only === value ? undefined : value })}>${label}</button>`;
   return html`<div class="title">
-      <${Title} text=${runTitle(top.command, stacks)} /><span role="status">${badge(top.standing)}</span>${purposeLabel(top)}
+      <${Title} text=${runTitle(top.command, stacks)} /><span role="status">${badge(top.standing)} ${by.has("drifted") && badge("drifted")}</span>${purposeLabel(top)}
       <small>${joined(" · ", span((top.end ?? run.now) - top.start), top.requester ? "" : callerOf(top), moment(top.start), top.id)}</small>
       ${!top.end && html`<${Action} label="Cancel run" path="runs/${top.id}/cancel" question="Cancel this run? It finishes its writes and stops waiting for resources to stabilize. Nothing is rolled back." />`}
     </div>

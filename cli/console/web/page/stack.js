@@ -30,13 +30,13 @@ function summary(row) {
 }
 
 /** @param {Page} page */
-function trouble({ row: { status, problem, last }, history }) {
+function trouble({ row: { status, problem, last }, history, rollback }) {
   if (problem) {
     return html`<p class="notice bad" role="alert"><b>${status === "damaged" ? "The stack's state is damaged, so this page may be incomplete." : "The stack's state can't be read."}</b> ${withCode(problem)}</p>`;
   }
   if (!last?.failure) return null;
   const good = history?.find((run) => run.command === "deploy" && run.standing === "SUCCEEDED");
-  return html`<div class="notice bad"><p><b>The last ${last.command} did not succeed:</b> ${withCode(last.failure.summary)}. <a href=${href({ run: last.id })}>Open the run</a></p>
+  return html`<div class="notice bad"><p><b>The last ${last.command} did not succeed:</b> ${withCode(last.failure.summary)}. ${rollback && `Its changes were ${rollback}. `}<a href=${href({ run: last.id })}>Open the run</a></p>
     ${good && html`<p>Last successful deploy: ${when(good.start)} ${commit(good)}</p>`}</div>`;
 }
 
@@ -73,7 +73,7 @@ function loaded(props) {
     ${problemList([...(problems ?? []), ...(details?.notes ?? [])])}${trouble(props.page)}${freezeList(freezes)}${summary(row)}
     ${details && !details.values && html`<p class="notice idle">This page shows only names and status. Values need the command <code>state-pull</code> in your admission rule.</p>`}
     <div class="card list">
-      <div class="tools">${tabList(names, counts)}<${Search} /></div>
+      <div class="tools">${tabList(names, counts, ["q", "selected"])}<${Search} /></div>
       <div role="tabpanel" aria-labelledby="tab-${at}"><${tabs[names[at]]} ...${props} /></div>
     </div>`;
 }

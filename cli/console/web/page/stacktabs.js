@@ -3,7 +3,7 @@
 import { about, useQuery } from "./api.js";
 import { driftBadge, name, outside, prose, stackLink, stackTitle, table, when } from "./cells.js";
 import { freshness, html, plural, quoted, withCode } from "./parts.js";
-import { href, place, searched } from "./place.js";
+import { href, place, searched, textsOf } from "./place.js";
 import { change } from "./plans.js";
 
 /** The outputs that the CDK adds for references between stacks. */
@@ -40,8 +40,9 @@ export function Outputs({ page: { details } }) {
   const all = matching(details?.outputs);
   const own = all.filter((v) => !generated.test(v.name));
   const others = all.filter((v) => generated.test(v.name));
-  return html`${values(own, details?.values, others.length ? "outputs of its own" : "outputs")}
-    ${others.length > 0 && html`<details class="section"><summary>${plural(others.length, "output")} that the CDK generated for other stacks</summary>${values(others, details?.values, "")}</details>`}`;
+  const found = Boolean(place.value.q) && others.length > 0;
+  return html`${(own.length > 0 || !found) && values(own, details?.values, others.length ? "outputs of its own" : "outputs")}
+    ${others.length > 0 && html`<details class="section" open=${found}><summary>${plural(others.length, "output")} that the CDK generated for other stacks</summary>${values(others, details?.values, "")}</details>`}`;
 }
 
 /** @param {StackTab} props */
@@ -52,46 +53,49 @@ export function Parameters({ page: { details } }) {
 /** @param {Import} i */
 const other = (i) => (i.stack ? stackLink(i.stack) : html`<small>a stack that you may not see</small>`);
 
-/** The importers are searched only here, because that reads the state of the whole account. @param {StackTab} props */
+/** @param {Import} i */
+const through = (i) => (i.output ? "Fn::GetStackOutput" : "Fn::ImportValue");
+
+/**
+ * Lists the exports, and the outputs that other stacks read. The readers are searched only here, because that reads the state of the whole
+ * account.
+ * @param {StackTab} props
+ */
 function Exports({ page: { details }, query }) {
   /** @type {ReturnType<typeof useQuery<{ importers: ImportedBy }>>} */
   const known = useQuery(`stack/importers?${query}`, details?.etag ?? "");
   const found = known.value?.importers;
-  /** @param {Value} v */
-  function importers(v) {
-    const list = found?.imports.filter((i) => i.name === v.name);
-    if (list?.length) return list.map((i) => html`<div>${other(i)}</div>`);
-    return html`<small>${list ? "no stack" : known.problem ? "not known" : "Searching…"}</small>`;
-  }
-  const rows = matching(details?.exports).map((v) => [
-    v.name,
-    html`<b>${name(v.name, "widest")}</b>`,
-    value(v, details?.values),
-    importers(v),
-  ]);
-  return html`${known.problem && freshness(known)}${table(["Export", "Value", "Imported by"], rows, none("exports"))}
+  const pending = known.problem ? "not known" : "Searching…";
+  const weak = new Set(found?.imports.flatMap((i) => (i.output ? i.name : [])));
+  /** @type {(Value & Import)[]} */
+  const shared = [
+    ...(details?.exports ?? []),
+    ...[...weak].map((name) => ({ name, ...details?.outputs?.find((v) => v.name === name), output: true })),
+  ];
+  const matches = searched();
+  const rows = shared.flatMap((v, n) => {
+    const readers = found?.imports.filter((i) => i.name === v.name && Boolean(i.output) === Boolean(v.output)) ?? [];
+    const named = readers.length ? readers.map((i) => html`<div>${other(i)}</div>`) : html`<small>${found ? "no stack" : pending}</small>`;
+    const cells = [html`<b>${name(v.name, "widest")}</b>`, value(v, details?.values), named, through(v)];
+    return matches(...textsOf(cells)) ? [[n, ...cells]] : [];
+  });
+  const empty = found ? none("exports, and no stack of its account reads its outputs") : pending;
+  return html`${known.problem && freshness(known)}${table(["Export", "Value", "Imported by", "Through"], rows, empty)}
     ${found?.unread && html`<p class="legend">The imports of ${plural(found.unread, "stack")} can't be read.</p>`}`;
 }
 
 /** @param {StackTab} props */
 export function References(props) {
-  const { imports = [], exports } = props.page.details ?? {};
   const matches = searched();
-  const rows = imports
-    .filter((i) => matches(i.name, i.stack?.name))
-    .map((i, n) => [
-      n,
-      html`<b>${name(i.name, "widest")}</b>`,
-      other(i),
-      i.stack?.region,
-      i.output ? "Fn::GetStackOutput" : "Fn::ImportValue",
-    ]);
+  const rows = (props.page.details?.imports ?? [])
+    .map((i, n) => [n, html`<b>${name(i.name, "widest")}</b>`, other(i), i.stack?.region, through(i)])
+    .filter((row) => matches(...textsOf(row.slice(1))));
   return html`<h2 class="section">Imports</h2>${table(["Import", "From", "Region", "Through"], rows, none("imports"))}
-    <h2 class="section">Exports</h2>${exports ? html`<${Exports} ...${props} />` : table([], [], none("exports"))}`;
+    <h2 class="section">Exports</h2><${Exports} ...${props} />`;
 }
 
 /** @param {StackTab} props */
-export function Drift({ page: { row, drifted = [] }, stack }) {
+export function Drift({ page: { row, drifted = [], driftNotes }, stack }) {
   const { drift, last } = row;
   const flags = (about.value?.flags ?? []).filter((flag) => !flag.startsWith("--account="));
   const words = [`${stack.account}/${stack.region}/${stack.name.replace(/~.*/, "")}`, ...flags];
@@ -99,13 +103,13 @@ export function Drift({ page: { row, drifted = [] }, stack }) {
   if (!drift) return html`<p class="empty">No recent run has checked this stack for drift. To check it, run ${command}</p>`;
   const matches = searched();
   const list = drifted
-    .filter((d) => matches(d.name ?? "", d.logicalId, d.type, d.status, ...(d.properties ?? []).map((p) => p.path)))
+    .filter((d) => matches(d.name, d.logicalId, d.type, d.status, d.stack, ...(d.properties ?? []).flatMap((p) => [p.path, p.old, p.new])))
     .map((d) => change({ ...d, name: d.name ?? d.logicalId, action: d.status, stack: d.stack === stack.name ? "" : stackTitle(d.stack) }));
-  const hasValues = drifted.some((d) => d.properties?.some((p) => p.old || p.new));
   return html`<div class="plan">
     <p>${driftBadge(drift)} <a href=${href({ run: drift.run })}>Checked ${when(drift.at)}</a>${(last?.end ?? 0) > drift.at && ", before the last deploy"}. ${withCode(drift.problem)}</p>
     ${list.length > 0 && html`<ol class="changes">${list}</ol>`}
-    <p><small>${hasValues ? "The expected value is on the left, and the value in AWS on the right." : list.length > 0 && "Only the caller who ran the check sees the values."} To check again, run </small>${command}</p>
+    ${driftNotes?.map((note) => html`<p><small>${withCode(note)}</small></p>`)}
+    <p><small>To check again, run </small>${command}</p>
   </div>`;
 }
 

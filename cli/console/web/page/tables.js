@@ -1,8 +1,8 @@
 // The tabs that are plain tables: Resources, Events, Diff and State.
-/** @import { Difference, Line, Recorded, Run, Tab, Task } from "../types.ts" */
+/** @import { Change, Difference, Line, Recorded, Run, RunDiff, Tab } from "../types.ts" */
 import { ask, useWatch } from "./api.js";
 import { taskGrid, textGrid } from "./grid.js";
-import { actionLabel, badge, clock, freshness, html, shortType, tone, valuesWithheld, withCode } from "./parts.js";
+import { actionLabel, badge, clock, freshness, html, joined, shortType, tone, withCode } from "./parts.js";
 import { place, searched } from "./place.js";
 import { keyOf } from "./schedule.js";
 import { actionOf } from "./timeline.js";
@@ -46,7 +46,7 @@ export function Events({ run, all, tasks }) {
 }
 
 /**
- * Reads something about the stacks of a run, and again when one of them begins or ends.
+ * Reads something about the stacks of a run, and again when one of them begins, plans or ends.
  * @template T
  * @param {Run} run
  * @param {string} what
@@ -55,12 +55,17 @@ export function Events({ run, all, tasks }) {
 function useOfStacks(run, what) {
   return useWatch(async () => ({ value: await ask(`runs/${run.runs[0].id}/${what}`), over: true }), 1, [
     run.runs.map((r) => r.standing).join(),
+    run.ops.size,
+    run.over,
   ]);
 }
 
-/** @param {{ task: Task, change?: Partial<Difference> }} row */
-function diffCells({ task: { op, stack }, change }) {
-  if (!change) return [actionLabel(op.action), html`${op.name} <small>${shortType(op.type)} in ${stack}</small>`, "", ""];
+/** @param {{ of: Change, change?: Difference }} row */
+function diffCells({ of, change }) {
+  if (!change) {
+    const remark = joined("; ", joined(" in ", shortType(of.type), of.stack), ...(of.notes ?? []));
+    return [actionLabel(of.action), html`${of.name} <small>${remark}</small>`, of.effect && badge(of.effect), ""];
+  }
   const remark = html`<small class="toned warn">${change.effect}</small> <small>${change.note}</small>`;
   /** @param {string} op */
   const lines = (op) => change.lines?.flatMap((line) => (line.op === op ? [line.text.trim()] : [])).join(" ");
@@ -72,16 +77,26 @@ function diffCells({ task: { op, stack }, change }) {
 
 /** @param {Tab} props */
 export function Diff({ run, tasks }) {
-  /** @type {import("./api.js").Known<Record<string, Difference[]>>} */
+  /** @type {import("./api.js").Known<RunDiff>} */
   const known = useOfStacks(run, "diff");
-  const planned = tasks.filter(({ stack, op }) => stack && (op.id === op.logicalId || run.runs[0].command !== "deploy"));
-  const rows = planned.flatMap((task) => {
-    const list = known.value?.[keyOf(task.op.run, task.op.logicalId)] ?? task.op.properties?.map((path) => ({ path })) ?? [];
-    return [{ task }, ...list.map((change) => ({ task, change }))];
-  });
-  const withheld = planned.some((task) => task.op.properties && known.value && !known.value[task.key]);
-  return html`${known.problem && freshness(known)}${textGrid({ label: "Diff", heads: ["Change", "Resource", "Before", "After"], rows, cells: diffCells })}
-    ${withheld && html`<p class="legend">${valuesWithheld}</p>`}`;
+  const left = new Set(tasks.map((task) => task.key));
+  const matches = searched();
+  const { only } = place.value;
+  /** @param {Change} c */
+  function isShown(c) {
+    const found = !only && matches(c.name, c.type, c.action, c.stack, c.effect, ...(c.properties ?? []).map((d) => d.path));
+    return found || left.has(c.key ?? "");
+  }
+  const { changes = [], note } = known.value ?? {};
+  // Only the other tabs follow an operation while it runs.
+  const rows = changes
+    .filter(isShown)
+    .flatMap((c) => [
+      { of: { ...c, effect: run.over ? c.effect : undefined } },
+      ...(c.properties ?? []).map((change) => ({ of: c, change })),
+    ]);
+  return html`${freshness(known)}${known.value && textGrid({ label: "Diff", heads: ["Change", "Resource", "Before", "After"], rows, cells: diffCells })}
+    ${note && html`<p class="legend">${note}</p>`}`;
 }
 
 /** @param {Tab} props */

@@ -5,12 +5,17 @@ import { adjust, place } from "./place.js";
 /** Returns the index of the selected tab. @param {string[]} names */
 export const selectedTab = (names) => Math.max(0, names.indexOf(place.value.tab ?? ""));
 
-/** @param {string[]} names @param {Record<string, number | undefined>} [counts] are shown after the names */
-export function tabList(names, counts = {}) {
+/**
+ * @param {string[]} names
+ * @param {Record<string, number | undefined>} [counts] are shown after the names
+ * @param {string[]} [forgotten] the parts of the URL that concern only one tab
+ */
+export function tabList(names, counts = {}, forgotten = ["row"]) {
   const at = selectedTab(names);
   /** @param {number} i */
   function choose(i) {
-    adjust({ tab: names[i], row: undefined });
+    if (i !== at) adjust(Object.fromEntries(forgotten.map((key) => [key, undefined])));
+    adjust({ tab: names[i] });
     document.getElementById(`tab-${i}`)?.focus();
   }
   /** @param {KeyboardEvent} e */

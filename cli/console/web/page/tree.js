@@ -87,8 +87,8 @@ export function Resources({ page: { details, links, drifted, row }, stack }) {
         const below = rows(node, level + 1);
         if (!below.length && !(r && matches(key, r.logicalId, r.type, r.physicalId, statusOf(r)))) return [];
         const open = Boolean(place.value.q) || !folded.has(key);
-        const line = html`<tr key=${key}>
-          <th scope="row" style=${{ paddingLeft: `${12 + 20 * level}px` }}>${below.length ? toggle(node, open) : html`<span class="toggle" />`}${name(node.name)}</th>
+        const line = html`<tr key=${key} style=${{ "--level": `${level}` }}>
+          <th scope="row">${below.length ? toggle(node, open) : html`<span class="toggle" />`}${name(node.name)}</th>
           <td>${name(shortType(r?.type))}</td><td>${r && badge(statusOf(r))}</td>
           <td>${r && html`<code class="name" title=${r.logicalId}>${r.logicalId}</code>`}</td><td>${r && identifier(r)}</td></tr>`;
         return open ? [line, ...below] : [line];

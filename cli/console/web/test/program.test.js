@@ -4,33 +4,14 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { accessible, anonymize, launch, openTab, press, root, scratch, screenshot, screenshots, serve, tabs, visit } from "./harness.js";
+import { accessible, anonymize, launch, openTab, press, root, screenshot, screenshots, tabs } from "./harness.js";
+import { project } from "./project.js";
 import { synthesize, synthesizeStages } from "./shop.js";
 
 /** @import { Page } from "playwright-core" */
 
 const browser = await launch();
 after(() => browser.close());
-
-function project() {
-  const cwd = scratch();
-  const options = { cwd, env: { PATH: process.env.PATH, HOME: cwd, SLIPWAY_LOCAL: "1", SLIPWAY_APP: "cdk.out" } };
-  synthesize(cwd, 1);
-  return {
-    dir: cwd,
-    /** @param {string} args @param {number} code */
-    slipway(args, code = 0) {
-      const { status, stdout, stderr } = spawnSync(join(root, "bin/slipway"), args.split(" "), { ...options, encoding: "utf8" });
-      assert.equal(status, code, stderr);
-      return stdout;
-    },
-    /** @param {string[]} args @param {(page: Page) => Promise<void>} use */
-    async look(args, use) {
-      const server = await serve("bin/slipway", ["console", ...args], options);
-      await visit(browser, server.link, use).finally(async () => assert.equal(await server.stop(), 0));
-    },
-  };
-}
 
 /** Checks what is shown, and takes its picture without the name of this machine. @param {Page} page @param {string} name */
 async function examine(page, name) {
@@ -40,7 +21,7 @@ async function examine(page, name) {
 }
 
 test("a deploy, and one that fails and is rolled back", async () => {
-  const { dir, slipway, look } = project();
+  const { dir, slipway, look } = project(browser);
   slipway("deploy --all --yes --sandbox-speed 10");
   synthesize(dir, 2);
   slipway("deploy --all --yes --disable-validation --sandbox-speed 2", 1);
@@ -74,7 +55,7 @@ test("a deploy, and one that fails and is rolled back", async () => {
 });
 
 test("the stacks of two accounts, and every tab of one by keys alone", async () => {
-  const { dir, slipway, look } = project();
+  const { dir, slipway, look } = project(browser);
   /** @param {string[]} args */
   const git = (...args) =>
     spawnSync("git", ["-c", "user.name=Ann", "-c", "user.email=ann@example.com", ...args], {
@@ -173,7 +154,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
 });
 
 test("a deploy is followed while it runs, and cancelled", async () => {
-  const { dir, slipway, look } = project();
+  const { dir, slipway, look } = project(browser);
   // The deploy takes minutes in total, but no single operation takes long.
   const chain = Array.from({ length: 490 }, (_, i) => [`Link${i}`, { Type: "AWS::SNS::Topic", DependsOn: i ? [`Link${i - 1}`] : [] }]);
   writeFileSync(join(dir, "cdk.out/ShopData.json"), JSON.stringify({ Resources: Object.fromEntries(chain) }));
@@ -189,7 +170,7 @@ test("a deploy is followed while it runs, and cancelled", async () => {
 });
 
 test("a cancelled deploy names its unfinished resource on the run's page and on the stack's", async () => {
-  const { dir, slipway, look } = project();
+  const { dir, slipway, look } = project(browser);
   const origin = { Id: "a", DomainName: "example.com", CustomOriginConfig: { OriginProtocolPolicy: "https-only" } };
   const behavior = { TargetOriginId: "a", ViewerProtocolPolicy: "allow-all", CachePolicyId: "658327ea-f89d-4fab-a63d-7e88639e58f6" };
   const DistributionConfig = { Enabled: true, Origins: [origin], DefaultCacheBehavior: behavior };
@@ -216,7 +197,7 @@ test("a cancelled deploy names its unfinished resource on the run's page and on 
 });
 
 test("a rollout is approved and another rejected, but only with --allow-actions", async () => {
-  const { dir, slipway, look } = project();
+  const { dir, slipway, look } = project(browser);
   const flow = readFileSync(join(root, "examples/rollout/flow.yaml"), "utf8");
   writeFileSync(
     join(dir, "flow.yaml"),
@@ -261,7 +242,7 @@ test("a rollout is approved and another rejected, but only with --allow-actions"
 });
 
 test("the plans of two regions, an alarm, the approval of the revert, a retry, and a revert of its own", async () => {
-  const { dir, slipway, look } = project();
+  const { dir, slipway, look } = project(browser);
   const services = { services: { ShopData: {}, ShopApi: {} } };
   /** @param {string} kind @param {string[]} environments @param {object} [more] */
   const step = (kind, environments, more) => ({ type: `com.slipway.steps.${kind}`, environments, ...more });
