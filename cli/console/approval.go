@@ -79,6 +79,17 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 		}
 		out.Plan.Warnings = append(out.Plan.Warnings, planOf(nil, warnings...).Warnings...)
 	}
+	if h.Kind == runlog.KindStack { // Only its deployment has an audit record.
+		if h, err = s.plane.Log().Header(ctx, h.Root); err != nil {
+			return nil, fmt.Errorf("reading the deployment of run %s: %w", id, err)
+		}
+	}
+
+	out.Plan.Running = runningOf(asked.Running)
+	if h.Audit != nil {
+		out.Plan.Commit = h.Audit.Commit
+		out.Plan.Subject = h.Audit.Subject
+	}
 	if audit.PublishesOnly(h.Audit) {
 		out.Plan.Summary = "publishes the assets of these stacks, and deploys nothing"
 	}

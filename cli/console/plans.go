@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -25,6 +27,7 @@ type approvalPlans struct {
 	Reply    string     `json:"reply"`
 	Plans    []stepPlan `json:"plans"`
 	Reverted []string   `json:"reverted,omitempty"`
+	Message  string     `json:"message,omitempty"`
 }
 
 // stepPlan holds planned changes for the page to show, such as those of one step of a rollout. Unlike spec.Plan, it groups the changes by
@@ -34,6 +37,7 @@ type stepPlan struct {
 	Version   string                  `json:"version,omitempty"`
 	Commit    string                  `json:"commit,omitempty"`
 	Subject   string                  `json:"subject,omitempty"`
+	Running   []running               `json:"running,omitempty"`
 	SourceURL string                  `json:"sourceUrl,omitempty"`
 	Locations []announce.PlanLocation `json:"locations,omitempty"`
 	Summary   string                  `json:"summary"`
@@ -46,6 +50,21 @@ type stepPlan struct {
 	Destructive []change     `json:"destructive,omitempty"`
 	Permissions []permission `json:"permissions,omitempty"`
 	Others      []change     `json:"others,omitempty"`
+}
+
+// running is an approval.Running whose stacks have the names that the page shows.
+type running struct {
+	approval.Running
+	Stacks []string `json:"stacks"`
+}
+
+func runningOf(list []approval.Running) []running {
+	var all []addrs.StackRef
+	for _, r := range list {
+		all = append(all, r.Stacks...)
+	}
+	among := addrs.Of(all...)
+	return collections.Map(list, func(r approval.Running) running { return running{r, collections.Map(r.Stacks, among.Label)} })
 }
 
 // change is a changed resource or output.
@@ -86,7 +105,8 @@ func (s *Server) plans(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the plans of rollout %s: %w", r.PathValue("id"), err)
 	}
-	return approvalPlans{request.Reply, append([]stepPlan{}, collections.Map(request.Plans, ofRollout)...), request.Reverted}, nil
+	plans := append([]stepPlan{}, collections.Map(request.Plans, ofRollout)...)
+	return approvalPlans{Reply: request.Reply, Plans: plans, Reverted: request.Reverted, Message: request.Message}, nil
 }
 
 // ofRollout keeps all warnings of a plan, because a rollout gives them its own advice: approving a revert accepts what a deploy refuses.
@@ -96,7 +116,7 @@ func ofRollout(p spec.Plan) stepPlan { return byRisk(p, nil) }
 func byRisk(p spec.Plan, shown planview.Shown) stepPlan {
 	out := stepPlan{
 		Step: p.Step, Version: p.Version, Commit: p.Commit, Subject: p.Subject, Locations: p.Locations, Summary: p.Summary, Withheld: p.Withheld,
-		Error: p.Error, Stale: p.Stale, SourceURL: p.SourceURL,
+		Error: p.Error, Stale: p.Stale, SourceURL: p.SourceURL, Running: runningOf(p.Running),
 	}
 	names := constructnames.OfPlans(p.Stacks...)
 	notCompared := planrisk.Of(p.Stacks).NotCompared

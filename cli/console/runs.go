@@ -57,6 +57,8 @@ type heading struct {
 	Principal string `json:"principal,omitempty"`
 	// SourceURL is the address of the pull request or job that the requester has reported.
 	SourceURL string `json:"sourceUrl,omitempty"`
+	// Message is what the requester has said with --message.
+	Message string `json:"message,omitempty"`
 	// Revert has the version and the cause, if the run is a rollout's revert.
 	Revert string `json:"revert,omitempty"`
 	// Archive is the key and the version of the upload to an inbox that has started the run.
@@ -136,6 +138,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Requester = audit.Requester(a)
 		out.Principal = a.Principal
 		out.SourceURL = a.SourceURL
+		out.Message = a.Message
 		out.Archive = audit.Archive(a)
 		out.Revert = audit.Revert(a)
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {

@@ -40,6 +40,7 @@ export interface Heading {
   requester?: string;
   principal?: string;
   sourceUrl?: string;
+  message?: string;
   archive?: string;
   revert?: string;
   until?: number;
@@ -222,6 +223,7 @@ export interface Rollout {
 export interface ApprovalPlans {
   reply: string;
   plans: StepPlan[];
+  message?: string;
   reverted?: string[];
 }
 
@@ -231,6 +233,7 @@ export interface StepPlan {
   commit?: string;
   subject?: string;
   sourceUrl?: string;
+  running?: { stacks: string[]; commit?: string; subject?: string; note?: string; compareUrl?: string }[];
   locations?: { account: string; region: string }[];
   summary: string;
   withheld?: boolean;

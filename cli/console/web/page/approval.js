@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { about, useQuery } from "./api.js";
 import { Action, clock, html, joined, moment, withCode } from "./parts.js";
 import { Plan, risks } from "./plans.js";
+import { claimedMessage } from "./requester.js";
 
 /**
  * A request for approval and its buttons. `body` returns what a decision sends, and `ends` names what a rejection ends.
@@ -46,6 +47,7 @@ function DecisionOnPlans({ rollout }) {
   const doubts = [...(reverted ?? []), ...(plans?.some((p) => p.stale) ? ["A plan is stale, so its step will fail."] : [])];
   const question = doubts.length ? `${doubts.join(" ")} Approve anyway?` : undefined;
   return html`<${Decision} rollout=${rollout} ready=${!loading && Boolean(plans)} question=${question} allowStale=${reverted && true}>
+      ${claimedMessage(plans && value?.message)}
       ${reverted?.map((sentence) => html`<p class="notice bad">${withCode(sentence)}</p>`)}
       <div class="title">${plans && risks(plans)}<small aria-live="polite">${state()}</small>
         <button aria-disabled=${loading} onClick=${() => loading || setRefreshes(refreshes + 1)}>Refresh plans</button></div>

@@ -1,6 +1,7 @@
 // The plans of an approval request, with the riskiest changes first.
 /** @import { Change, Difference, Permission, StepPlan } from "../types.ts" */
 import { useState } from "preact/hooks";
+import { commitsOf } from "./commits.js";
 import { actionLabel, badge, html, joined, lastWord, shortType, withCode } from "./parts.js";
 import { claimedSource } from "./requester.js";
 
@@ -73,7 +74,7 @@ export function Plan({ plan, subject = subjectOfStep(plan) }) {
   const shown = all ? plan.others : plan.others?.slice(0, othersShown);
   return html`<section class="card plan" aria-label="Plan for ${subject}">
     <div class="title"><h2>Plan for ${subject}</h2><small>${plan.summary}</small></div>
-    ${plan.commit && html`<p>Commit <code>${plan.commit.replace(/^(\w{8})\w*/, "$1")}</code> ${plan.subject}</p>`}
+    ${commitsOf(plan)}
     ${claimedSource(plan.sourceUrl)}
     ${plan.locations?.map((at) => html`<p>Account <code>${at.account}</code>, region <code>${at.region}</code></p>`)}
     ${plan.stale?.map((why) => html`<p class="notice bad"><b>Stale: this step will fail even if it is approved.</b> ${withCode(why)}</p>`)}

@@ -34,8 +34,12 @@ export const claimedSource = (url) =>
   url &&
   html`<p class="source">The caller claims that this comes from ${url.startsWith("https://") ? outside(url, url) : html`<code>${url}</code>`}</p>`;
 
+/** What the requester has said with --message. @param {string} [message] */
+export const claimedMessage = (message) => message && html`<p class="source">The caller says: <q dir="auto">${message}</q></p>`;
+
 /** The lines of a run's page that say where the run came from. @param {Heading} run */
 export const provenance = (run) =>
   html`${run.requester && html`<p class="source">Requested by ${withID(run)}</p>`}
     ${run.revert && html`<p class="source"><strong>This is a revert</strong> ${run.revert}</p>`}
-    ${run.archive && html`<p class="source">Archive ${run.archive}</p>`}${claimedSource(run.sourceUrl)}`;
+    ${run.archive && html`<p class="source">Archive ${run.archive}</p>`}${claimedSource(run.sourceUrl)}
+    ${claimedMessage(run.message)}`;
