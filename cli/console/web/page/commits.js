@@ -4,7 +4,7 @@ import { outside, shortCommit } from "./cells.js";
 import { html, joined } from "./parts.js";
 
 /** @param {{ commit?: string, subject?: string }} of */
-const revision = ({ commit, subject }) => commit && html`<code>${shortCommit(commit)}</code> <bdi>${subject}</bdi>`;
+const revision = ({ commit, subject }) => commit && html`<code>${shortCommit(commit)}</code> <bdi>${subject}</bdi>${" "}`;
 
 /** @param {StepPlan} plan */
 export function commitsOf(plan) {
@@ -14,7 +14,7 @@ export function commitsOf(plan) {
   const linkText = (/** @type {string} */ url) =>
     links.length > 1 ? `Compare with ${shortCommit(running.find((r) => r.compareUrl === url)?.commit)}` : "Compare";
   return html`<div role="group" aria-label="Commits"><h3 class="toned idle">Commits, as their callers claim</h3><dl>
-    ${running.map((r) => html`<dt>Runs now</dt><dd>${revision(r)} <small>${joined(", ", r.note, running.length > 1 ? `in ${r.stacks.join(", ")}` : "")}</small></dd>`)}
+    ${running.map((r) => html`<dt>Runs now</dt><dd>${revision(r)}<small>${joined(", ", r.note, running.length > 1 ? `in ${r.stacks.join(", ")}` : "")}</small></dd>`)}
     ${plan.commit && html`<dt>Requested</dt><dd>${revision(plan)}</dd>`}
     ${links.map((url) => html`<dt>Changes</dt><dd>${outside(url, linkText(url))}</dd>`)}
   </dl></div>`;
