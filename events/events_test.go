@@ -40,6 +40,7 @@ var samples = map[string]struct {
 	"rollout-admit.json":     {func() any { return &durable.Input{} }, statemachine.Rollout, "Admit upload"},
 	"rollout-advance.json":   {func() any { return &durable.Input{} }, statemachine.Rollout, "Advance by replay"},
 	"rollout-park.json":      {func() any { return &durable.Input{} }, statemachine.Rollout, "Wait for news"},
+	"rollout-start.json":     {into: func() any { return &durable.Input{} }}, // the planner sends this payload
 	// EventBridge sends the next two payloads, so they have no state machine.
 	"trigger-object-created.json":  {into: func() any { return &trigger.Event{} }},
 	"trigger-not-in-an-inbox.json": {into: func() any { return &trigger.Event{} }},

@@ -68,7 +68,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			// interrupted run.
 			timeout: 600,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
-			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
+			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRollouts())...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
 			id: "Provisioner", name: "provisioner", description: "Performs one operation on one resource", memory: jsii.Number(512),
 			// The timeout is 360 seconds. A batch of operations that start together lasts at most five minutes, and its last AWS call may
@@ -104,6 +104,8 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			s.startRuns(), sendDeadLetters(undelivered)),
 		rollout: newRolloutFunction(s, storage, undelivered, found),
 	}
+	fns.planner.AddPropertyOverride(jsii.String("Environment.Variables."+controlplane.RolloutFunctionVariable), s.name("rollout"))
+
 	// An upgrade updates the Lambda functions one at a time while runs are in progress, so the order matters.
 	//
 	// The janitor is updated before the planner, because it must recognize the Step Functions execution names that the new planner

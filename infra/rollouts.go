@@ -19,6 +19,12 @@ func (p parameters) rolloutExecutionsARN() string {
 	return arn("states", "execution:"+*p.name("rollout")+":*")
 }
 
+// startRollouts lets the planner invoke the rollout function, for an upload with a flow. The ARN is built from the function's name, because
+// that function is created after the planner.
+func (p parameters) startRollouts() []statement {
+	return []statement{{Sid: "StartRollouts", Action: []string{"lambda:InvokeFunction"}, Resource: []any{arn("lambda", "function:"+*p.name("rollout"))}}}
+}
+
 // newRolloutFunction adds the Lambda function that executes the steps of rollouts. A rollout deploys one app to several environments. The
 // function requests deploys and reads state, but it can't itself change a stack or the admission policy (who may deploy which stack).
 func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {

@@ -25,8 +25,8 @@ func newStores(s settings) stores {
 }
 
 // newUploads adds the bucket to which callers upload cloud assemblies. An upload under certain key prefixes (the inboxes) starts a
-// deployment. The bucket is versioned, because the object's version ID identifies that deployment. Old versions expire after
-// replacedUploadDays.
+// deployment. The bucket is versioned, because the object's version ID identifies that deployment. Old versions last as long as
+// current ones, because a deploy or a rollout that waits for approvals still reads the version that has started it.
 func newUploads(s settings) awss3.CfnBucket {
 	bucket := awss3.NewCfnBucket(s.stack, jsii.String("Uploads"), &awss3.CfnBucketProps{
 		// Bucket names are global. A name generated from the stack name and logical ID could collide with another account's.
@@ -66,18 +66,13 @@ func newUploads(s settings) awss3.CfnBucket {
 	return bucket
 }
 
-// replacedUploadDays is how many days S3 keeps an old version of an uploaded object after the object was overwritten or has expired. A
-// deploy reads the exact version that was submitted, and may do so two weeks after the upload. It can wait one week for the approval of an
-// earlier deploy, and another week for its own approval.
-const replacedUploadDays = 15
-
 // uploadsLifecycle returns the lifecycle rules of the uploads bucket. Package layout lists the key prefixes whose objects expire.
 func uploadsLifecycle(s settings) []any {
 	var rules []any
 	for _, prefix := range layout.UploadsBucket.ExpiringPrefixes() {
 		rule := &awss3.CfnBucket_RuleProperty{
 			Id: jsii.String("expire"), Status: jsii.String("Enabled"), ExpirationInDays: s.uploadDays,
-			NoncurrentVersionExpiration:    &awss3.CfnBucket_NoncurrentVersionExpirationProperty{NoncurrentDays: jsii.Number(replacedUploadDays)},
+			NoncurrentVersionExpiration:    &awss3.CfnBucket_NoncurrentVersionExpirationProperty{NoncurrentDays: s.uploadDays},
 			AbortIncompleteMultipartUpload: &awss3.CfnBucket_AbortIncompleteMultipartUploadProperty{DaysAfterInitiation: jsii.Number(1)},
 		}
 		if prefix != "" {

@@ -119,7 +119,7 @@ func (n newest) findRun(ctx context.Context, b *backend) (runlog.Header, error) 
 			by = *h.Audit
 		}
 
-		isPart := (h.Root != "" && h.Root != h.RunID) || by.Rollout != ""
+		isPart := (h.Root != "" && h.Root != h.RunID) || by.Rollout != "" || by.StartedRollout != ""
 		isOwn := principal == "" || sameRole(by.Principal, principal)
 		isHere := inAccount(h.Stack) && (len(by.Stacks) == 0 || slices.ContainsFunc(audit.Stacks(&by), inAccount))
 		if !isPart && isOwn && isHere && n.run(h) {

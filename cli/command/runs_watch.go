@@ -9,11 +9,18 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
+// runsWatchFlags are the flags of `slipway runs watch`.
+type runsWatchFlags struct {
+	UntilApproval bool
+	ObjectVersion string
+}
+
 func newRunsWatch(inv *invocation) *cobra.Command {
-	var untilApproval bool
+	f := &runsWatchFlags{}
 	cmd := &cobra.Command{
 		Use:   "watch RUN|ROLLOUT",
 		Short: "Follow a run or a rollout until it ends",
@@ -23,39 +30,56 @@ events. Ctrl-C stops watching, and the run continues.
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run.
 ` + subjectHelp + `
 "latest" is the newest run or rollout. For a rollout, watch has the exit codes of "slipway rollout run". With --local
-and --direct, it also resumes a rollout whose process has ended.`,
+and --direct, it also resumes a rollout whose process has ended.
+
+With --object-version, watch waits for the run of an upload to an inbox. If a run starts a rollout, watch follows
+that rollout.`,
 		Example: `  slipway runs watch guestbook-web --local
   slipway runs watch latest --local
 
   # Wait for the end of a deploy that was started with --detach
-  slipway runs watch 20261129T213124236Z-9d519276 --json --local`,
-		Annotations:       map[string]string{jsonShape: jsonResult},
-		Args:              oneArgument("a RUN"),
+  slipway runs watch 20261129T213124236Z-9d519276 --json --local
+
+  # Follow an upload to an inbox, by the version that S3 has returned
+  slipway runs watch --object-version "$(jq -r .VersionId upload.json)"`,
+		Annotations: map[string]string{jsonShape: jsonResult},
+		Args: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("object-version") {
+				return checkObjectVersion(f.ObjectVersion, args)
+			}
+			return oneArgument("a RUN")(cmd, args)
+		},
 		ValidArgsFunction: completeRuns(inv),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return runRunsWatch(cmd.Context(), inv, args, untilApproval)
+			return runRunsWatch(cmd.Context(), inv, f, args)
 		},
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&untilApproval, "until-approval", false, "for a rollout: return when the rollout waits for an approval")
+		fs.StringVar(&f.ObjectVersion, "object-version", "", "follow the upload to an inbox that has this S3 version `ID`, in place of a RUN")
+		fs.BoolVar(&f.UntilApproval, "until-approval", false, "for a rollout: return when the rollout waits for an approval")
 	})
 	jsonFlag(cmd, new(bool), "print one JSON document when the run has ended")
 	return cmd
 }
 
-func runRunsWatch(ctx context.Context, inv *invocation, args []string, untilApproval bool) (err error) {
+func runRunsWatch(ctx context.Context, inv *invocation, f *runsWatchFlags, args []string) (err error) {
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer b.close(&err)
 
-	s, err := b.findSubject(ctx, args[0], latestStarted.find)
+	var s runOrRollout
+	if f.ObjectVersion != "" {
+		s.run, err = b.awaitUpload(ctx, f.ObjectVersion)
+	} else {
+		s, err = b.findSubject(ctx, args[0], latestStarted.find)
+	}
 	if err != nil {
 		return err
 	}
 	if s.rollout != nil {
-		return b.rollouts().followRollout(ctx, s.rollout, untilApproval)
+		return b.rollouts().followRollout(ctx, s.rollout, f.UntilApproval)
 	}
 
 	h, err := b.findRun(ctx, s.run)
@@ -75,6 +99,16 @@ func runRunsWatch(ctx context.Context, inv *invocation, args []string, untilAppr
 		}
 		return err
 	}
+	if id := audit.StartedRollout(root.Audit); id != "" {
+		inv.Streams.Diagnostics(root.Diagnostics)
+		inv.Streams.Notice("Run %s has started rollout %s.", root.RunID, id)
+		started, err := b.rollouts().read(ctx, id)
+		if err != nil {
+			return err
+		}
+		return b.rollouts().followRollout(ctx, started, f.UntilApproval)
+	}
+
 	outcomes, err := completeOutcomes(ctx, b.plane, nil, root, pr.follower.Runs(), nil)
 	if err != nil {
 		return err

@@ -46,7 +46,8 @@ func printAudit(w io.Writer, command runlog.Command, a *runlog.Audit) {
 	fact("message", a.Message)
 	fact("archive", audit.Archive(a))
 	fact("source", audit.Claimed(a.SourceURL))
-	fact("rollout", a.Rollout)
+	fact("flow", a.Flow)
+	fact("rollout", cmp.Or(a.Rollout, a.StartedRollout))
 	fact("revert", audit.Revert(a))
 	for _, r := range a.Reviews {
 		label := "rejected by"

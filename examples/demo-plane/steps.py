@@ -8,6 +8,7 @@ import io
 import json
 import shutil
 import sys
+from itertools import pairwise
 from pathlib import Path
 
 from people import ADMIN, APPROVER, DEVELOPER, PIPELINE, WITH_ROLES, Person, profiles
@@ -16,6 +17,12 @@ from terminal import Failure, check, excerpt, table, title, wait_for
 from workspace import Workspace
 
 INBOX = "orders"
+
+FLOW = """\
+steps:
+  - {type: deploy, environment: development}
+  - {type: deploy, environment: production}
+"""
 
 
 def bootstrap(assembly: Path) -> None:
@@ -26,7 +33,7 @@ def bootstrap(assembly: Path) -> None:
     excerpt(output, until="Stack ", again_from="Stack SlipwayControlPlane (", omitted="with the plan and the progress")
 
 
-def grant_access(plane: Plane, stack: str, account: str) -> None:
+def grant_access(plane: Plane, stack: str, account: str, regions: dict[str, str]) -> None:
     title("The administrator gives a developer and an approver only the caller policy, and lets a pipeline write to an inbox")
     iam = ADMIN.client("iam")
     trust = policy_allowing("sts:AssumeRole", Principal={"AWS": f"arn:aws:iam::{account}:root"})
@@ -42,14 +49,16 @@ def grant_access(plane: Plane, stack: str, account: str) -> None:
     title("A read-only role lets the developer do context lookups, and read the logs of the app's functions")
     ADMIN.slipway("onboard", "--reader", roles[DEVELOPER], "--log-prefix", "/aws/lambda/Orders", "--yes")
 
-    title("The admission policy lets the developer deploy, and requires an approval for the inbox")
+    title("The admission policy lets the developer deploy, and requires an approval for what the inbox deploys to production")
     execution_roles = ADMIN.slipway_json("policy", "show")["policy"]["rules"][0]["roles"]
+    pipeline = {"inboxes": [INBOX], "stacks": ["Orders*"], "roles": execution_roles}
     rules = [
         {
             "name": "developers", "principals": [roles[DEVELOPER]], "stacks": ["*"], "roles": execution_roles,
             "commands": ["deploy", "destroy", "rollback", "refactor", "drift", "state-pull"], "options": ["*"],
         },
-        {"name": "pipeline", "inboxes": [INBOX], "stacks": ["Orders*"], "roles": execution_roles, "approval": {"by": [roles[APPROVER]]}},
+        {"name": "pipeline in development", **pipeline, "regions": [regions["development"]]},
+        {"name": "pipeline in production", **pipeline, "regions": [regions["production"]], "approval": {"by": [roles[APPROVER]]}},
     ]
     policy = '{"version": 1, "rules": [\n' + ",\n".join(f"  {json.dumps(rule)}" for rule in rules) + "\n]}"
     Path("policy.json").write_text(policy)
@@ -121,32 +130,52 @@ def inspect(plane: Plane, run: str) -> None:
     check("each resource of a wave has an event.", in_waves - started, set())
 
 
-def deploy_from_inbox(plane: Plane, queue: str) -> None:
-    title("A pipeline uploads a change to the inbox, and EventBridge turns the upload into a deploy")
+def upload_with_flow(plane: Plane, regions: dict[str, str]) -> str:
+    """Returns the archive's object version."""
+    title("A pipeline uploads a change to the inbox, with a flow that deploys development and then production")
     PIPELINE.slipway("synth", "-c", "visibility=90", "--quiet")
+    files = {
+        "slipway.json": '{"version": 1, "flow": "flow.yaml", "environments": "environments.yaml", "message": "Give slow orders more time"}\n',
+        "flow.yaml": FLOW,
+        "environments.yaml": "".join(f"{name}: {{region: {region}}}\n" for name, region in regions.items()),
+    }
+    for name, text in files.items():
+        Path("cdk.out", name).write_text(text)
+        print(f"This is cdk.out/{name}:\n{text}")
     archive = Path(shutil.make_archive("app", "zip", "cdk.out")).read_bytes()
-    PIPELINE.request("s3", "put_object", Bucket=plane.uploads_bucket, Key=f"inbox/{INBOX}/app.zip", Body=archive)
-    run = wait_for("the plan of the inbox's run", planned_inbox_run)
-    APPROVER.slipway("runs", "list")
-    check("the run waits for an approval.", run.get("waiting", {}).get("for"), "approval")
-
-    title("The developer may not approve that run")
-    DEVELOPER.slipway("runs", "approve", run["runId"], "--yes", exit_code=1)
-    check("the queue's visibility timeout is still 60 seconds.", visibility_of(queue), 60)
-
-    title("The approver reviews the plan, and approves it")
-    APPROVER.slipway("runs", "approve", run["runId"], "--yes")
-    APPROVER.slipway("runs", "watch", run["runId"])
-    reviews = APPROVER.slipway_json("runs", "show", run["runId"])["audit"]["reviews"]
-    check("the audit record names the approver.", [review["principal"] for review in reviews], [user_id(APPROVER)])
-    check("the queue's visibility timeout is now 90 seconds.", visibility_of(queue), 90)
+    return str(PIPELINE.request("s3", "put_object", Bucket=plane.uploads_bucket, Key=f"inbox/{INBOX}/app.zip", Body=archive)["VersionId"])
 
 
-def planned_inbox_run() -> Document | None:
-    """Returns the latest run, if the inbox has started it and it waits or has ended."""
-    run = latest_run()
-    from_inbox = run.get("audit", {}).get("principal") == f"inbox/{INBOX}"
-    return run if from_inbox and (run.get("waiting") or run.get("result")) else None
+def roll_out(version: str, queue: str) -> None:
+    title("EventBridge turns the upload into a rollout, which deploys development and waits for production's approval")
+    DEVELOPER.slipway("runs", "watch", "--object-version", version, "--until-approval")
+    runs = DEVELOPER.slipway_json("runs", "list")
+    rollout = next(run["audit"]["startedRollout"] for run in runs if "startedRollout" in run.get("audit", {}))
+    waiting = next(run["runId"] for run in runs if run.get("waiting", {}).get("for") == "approval")
+    check("the board shows that only development runs the upload.", show_board(rollout), ["development"])
+
+    title("The developer may not approve production")
+    DEVELOPER.slipway("runs", "approve", waiting, "--yes", exit_code=1)
+    check("the queue's visibility timeout is still 60 seconds in production.", visibility_of(queue), 60)
+
+    title("The approver reviews the plan and approves it, and the board follows")
+    APPROVER.slipway("runs", "approve", waiting, "--yes")
+    APPROVER.slipway("runs", "watch", rollout)
+    check("the board shows that both environments run the upload.", show_board(rollout), ["development", "production"])
+    check("the queue's visibility timeout is now 90 seconds in production.", visibility_of(queue), 90)
+
+    audit = APPROVER.slipway_json("runs", "show", waiting)["audit"]
+    origin = (audit["principal"], audit["uploader"]["version"], audit["rollout"])
+    check("the audit record names the inbox, the upload and the rollout.", origin, (f"inbox/{INBOX}", version, rollout))
+    check("it also names the approver.", [review["principal"] for review in audit["reviews"]], [user_id(APPROVER)])
+
+
+def show_board(rollout: str) -> list[str]:
+    """Shows the board, and returns the environments that run a rollout's version. A cell's first line has the end of that ID."""
+    output = DEVELOPER.slipway_output("rollout", "list")
+    print(output, end="")
+    header, row = next(pair for pair in pairwise(output.splitlines()) if pair[0].startswith("STACKS"))
+    return [name for name in header.split()[1:] if row[header.index(name):].startswith(f"…{rollout[-6:]}")]
 
 
 def visibility_of(queue: str) -> int:
@@ -186,7 +215,7 @@ def summarize(installed: bool) -> None:
         "A developer deployed two stacks without any permission on their resources, and the app stored an order.",
         "The developer read the function's log under a role that can only read.",
         "Step Functions ran that deploy in waves of Lambda functions, and DynamoDB recorded its events.",
-        "A pipeline started a deploy with one upload to S3. That deploy waited until the right person had approved it.",
+        "A pipeline's one upload to S3 deployed development, and then production once the right person had approved that.",
         "A deploy failed and was rolled back, and its execution named the cause.",
     ]
     if installed:
@@ -206,7 +235,7 @@ def invite(workspace: Workspace) -> None:
     table(("PROFILE", "PERMISSIONS"), [
         (ADMIN.profile, "It administers the account and the admission policy."),
         (DEVELOPER.profile, "It has the caller policy, may deploy any stack, and can do lookups and read the example's logs."),
-        (APPROVER.profile, f"It has the caller policy, and approves the runs of the inbox {INBOX}."),
+        (APPROVER.profile, f"It has the caller policy, and approves what the inbox {INBOX} deploys to production."),
         (PIPELINE.profile, f"It may only upload to the inbox {INBOX}."),
     ])
     print(f"\nThen deploy your own CDK app in its directory, or edit the copy of the example in {workspace.app}:\n")
@@ -237,13 +266,15 @@ def main() -> None:
     if arguments.assembly:
         bootstrap(arguments.assembly)
     plane = Plane.find(arguments.plane)
-    grant_access(plane, arguments.stack, arguments.account)
+    # The demo has one account, so its environments are two regions. The developer's deploys go to production's.
+    regions = {"development": "eu-north-1", "production": arguments.region}
+    grant_access(plane, arguments.stack, arguments.account, regions)
     run = deploy()
     queue = DEVELOPER.slipway_json("outputs", "OrdersService")["OrdersService"]["QueueUrl"]
     place_order(queue)
     inspect(plane, run)
     read_logs()
-    deploy_from_inbox(plane, queue)
+    roll_out(upload_with_flow(plane, regions), queue)
     fail_and_roll_back(plane, queue)
     summarize(installed=bool(arguments.assembly))
     if arguments.keep:

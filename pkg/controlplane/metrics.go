@@ -95,7 +95,8 @@ type metricsKey struct{}
 func countDeploys(ctx context.Context, events []runlog.Event) {
 	m, _ := ctx.Value(metricsKey{}).(*metrics)
 	for _, e := range events {
-		if e.Type == runlog.RunFinished && e.RunID == e.Root && stacklist.Deploys(e.Command) && !audit.PublishesOnly(e.Audit) {
+		deploys := stacklist.Deploys(e.Command) && !audit.PublishesOnly(e.Audit) && audit.StartedRollout(e.Audit) == ""
+		if e.Type == runlog.RunFinished && e.RunID == e.Root && deploys {
 			count := metric{name: DeploysMetric, unit: "Count", value: 1, dimension: ResultDimension, of: runlog.Ending(e.Result, e.Failure)}
 			m.write([]metric{count}, map[string]string{"runId": e.RunID})
 		}

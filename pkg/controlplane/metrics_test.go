@@ -63,11 +63,13 @@ func TestEachDeployIsCountedOnce(t *testing.T) {
 	cancelled.Failure = &runlog.Failure{Code: codes.Cancelled, Summary: runlog.SummaryCancelled}
 	published := end("top", runlog.CommandDeploy, runlog.ResultSucceeded)
 	published.Audit = &runlog.Audit{Options: []string{"assetsOnly"}}
+	handedOver := end("top", runlog.CommandDeploy, runlog.ResultSucceeded)
+	handedOver.Audit = &runlog.Audit{Flow: "flow.yaml", StartedRollout: "270102080404123456"}
 	events := []runlog.Event{
 		{Type: runlog.RunStarted, RunID: "top", Root: "top", Command: runlog.CommandDeploy},
 		end("stack", runlog.CommandDeploy, runlog.ResultFailed), end("top", runlog.CommandDeploy, runlog.ResultFailed),
 		end("top", "drift", runlog.ResultSucceeded), end("top", runlog.CommandPlan, runlog.ResultSucceeded),
-		end("top", runlog.CommandDestroy, runlog.ResultSucceeded), cancelled, published,
+		end("top", runlog.CommandDestroy, runlog.ResultSucceeded), cancelled, published, handedOver,
 	}
 	var out bytes.Buffer
 	f := &Function{

@@ -16,6 +16,7 @@ import re
 import sys
 import urllib.error
 import urllib.request
+from contextvars import ContextVar
 from typing import Any
 
 import environment
@@ -50,6 +51,9 @@ EXPECTED = [
     ("ministack.services.cloudwatch", "_validate_alarm_tag_arn", ["arn", "is_json", "is_cbor"]),
     ("ministack.services.s3", "region_mismatch_error", ["method", "bucket", "key", "headers", "query_params", "signed", "home"]),
     ("ministack.services.s3", "_error", ["code", "message", "status", "resource", "extra", "headers"]),
+    ("ministack.services.s3", "_fire_s3_event",
+     ["bucket_name", "key", "event_name", "size", "etag", "deletion_type", "restore_event_data", "version_id", "sequencer", "object_extra", "record_extra"]),
+    ("ministack.services.eventbridge", "_dispatch_event", ["event", "view"]),
     ("ministack.app", "main", []),
     ("hypercorn.asyncio", "serve", ["app", "config", "shutdown_trigger", "mode"]),
 ]
@@ -253,6 +257,28 @@ def reject_opt_in_redirects(s3: Any) -> None:
     s3.region_mismatch_error = mismatch
 
 
+def name_versions_in_events(s3: Any, eventbridge: Any) -> None:
+    """Adds the object's version to the events that S3 sends to EventBridge. MiniStack has it only in its other notifications."""
+    fire, dispatch = s3._fire_s3_event, eventbridge._dispatch_event
+    version: ContextVar[str | None] = ContextVar("version", default=None)
+
+    def fire_with_version(*arguments: Any, **named: Any) -> None:
+        token = version.set(inspect.signature(fire).bind(*arguments, **named).arguments.get("version_id"))
+        try:
+            fire(*arguments, **named)
+        finally:
+            version.reset(token)
+
+    def dispatch_with_version(event: dict[str, Any], view: Any = None) -> Any:
+        if version.get() and event["Source"] == "aws.s3":
+            detail = json.loads(event["Detail"])
+            detail["object"]["version-id"] = version.get()
+            event = {**event, "Detail": json.dumps(detail)}
+        return dispatch(event, view)
+
+    s3._fire_s3_event, eventbridge._dispatch_event = fire_with_version, dispatch_with_version
+
+
 def serve_with_uvicorn() -> None:
     """Replaces MiniStack's HTTP server. Hypercorn parses HTTP in Python, which takes more time than MiniStack's services do."""
 
@@ -286,6 +312,7 @@ def main():
     tag_new_jobs(importlib.import_module("ministack.services.glue"))
     tag_dashboards(importlib.import_module("ministack.services.cloudwatch"))
     reject_opt_in_redirects(importlib.import_module("ministack.services.s3"))
+    name_versions_in_events(importlib.import_module("ministack.services.s3"), importlib.import_module("ministack.services.eventbridge"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # MiniStack keeps every new and every changed function pending for half a second; the suites make hundreds.

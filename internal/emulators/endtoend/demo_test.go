@@ -44,7 +44,10 @@ func TestTheDemoOfAControlPlanePasses(t *testing.T) {
 
 	// The demo relies on the end of its emulator, but other tests continue in this account.
 	w.admit()
-	userOf(t, w.prefix).must(t, "destroy", "--all", "--yes", "--delete-retained", "--app", filepath.Join(demo, "orders", "cdk.out"))
+	for _, in := range []string{region, "eu-north-1"} {
+		userOf(t, w.prefix).must(t, "destroy", "--all", "--yes", "--delete-retained", "--app", filepath.Join(demo, "orders", "cdk.out"),
+			"--region", in, "--plane-region", region)
+	}
 	for _, role := range []string{"demo-developer", "demo-approver", "demo-pipeline", descriptor.ReadOnlyRole} {
 		w.deleteRole(role)
 	}

@@ -17,7 +17,6 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -102,12 +101,9 @@ func TestAnAssemblyInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T) {
 	if err := json.Unmarshal(notice, &event); err != nil {
 		t.Fatal(err)
 	}
-	emulators.LeaveOut(t, []emulators.Capability{{
-		Name: "EventBridge: the notice of an object in a versioned bucket names its version",
-		Probe: func(context.Context) (string, error) {
-			return emulators.Unless(event.Detail.Object.VersionID != "", "it has none: ETag and sequencer tell versions apart"), nil
-		},
-	}})
+	if event.Detail.Object.VersionID == "" {
+		t.Fatalf("the event names no version of the object: %s", notice)
+	}
 	ids := map[string]bool{}
 	for range 2 {
 		out, err := lambda.NewFromConfig(w.cfg).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String(w.name("trigger")), Payload: notice})

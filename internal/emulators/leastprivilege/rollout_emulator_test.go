@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -93,6 +96,53 @@ func (w *world) rollout() {
 	}
 	w.call("rollout", durable.Input{Action: "admit", Upload: admission.RolloutKey(userID, "gone")}, &struct{}{})
 	w.revert(p)
+	w.rolloutOfInbox()
+}
+
+const rolloutFunction = "slipway-rollout"
+
+// rolloutInvoker runs the rollout function for a request to Lambda.
+type rolloutInvoker struct{ w *world }
+
+func (r rolloutInvoker) RoundTrip(req *http.Request) (*http.Response, error) {
+	payload, err := io.ReadAll(req.Body)
+	if err != nil {
+		return nil, err
+	}
+	// The planner's context has the state of its own request, which a real function would not get.
+	out, err := r.w.Invoke(r.w.Context(), "rollout", payload)
+	if err != nil {
+		return nil, err
+	}
+	return httpResponse(req, http.StatusOK, string(out)), nil
+}
+
+// rolloutOfInbox uploads an app with a flow to an inbox, and waits for the end of its rollout.
+func (w *world) rolloutOfInbox() {
+	w.put(stateBucket, layout.PolicyKey, []byte(`{"version":1,"rules":[{"inboxes":["ci"],"stacks":["*"]}]}`))
+	const key = "inbox/ci/flow.zip"
+	version := w.put(uploads, key, zipped(w.T, map[string]string{
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "jobs"}),
+		"jobs.json":     `{"Resources":{"Jobs":{"Type":"AWS::SQS::Queue"}}}`,
+		"slipway.json":  `{"version":1,"flow":"flow.yaml"}`,
+		"flow.yaml":     `{environments: {own: {}}, steps: [{type: deploy, environment: own}]}`,
+	}))
+	started, err := w.trigger.Handle(w.Context(), objectCreatedEvent(key, version))
+	w.must(err)
+	h, err := w.planes["planner"].Engine.Log.Header(w.Context(), started.RunID)
+	w.must(err)
+	w.want(h, runlog.ResultSucceeded, "the upload with a flow")
+
+	for open := true; open; time.Sleep(100 * time.Millisecond) {
+		open, err = w.rollouts.Engine.IsOpen(w.Context(), h.Audit.StartedRollout)
+		w.must(err)
+	}
+	events, err := eventlog.Log{Store: w.rollouts.Engine.Runs.Log}.Events(w.Context(), h.Audit.StartedRollout, 0)
+	w.must(err)
+	var s eventlog.Summary
+	if s.Add(events...); !s.Complete {
+		w.Errorf("the inbox's rollout has failed: %+v", s.Failure)
+	}
 }
 
 // revert rolls out two versions, each to two accounts at once. The second version fails the step that watches an alarm, and is reverted.

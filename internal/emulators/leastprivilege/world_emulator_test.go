@@ -93,12 +93,17 @@ type router struct {
 	next    http.RoundTripper
 	sandbox *url.URL
 	handler http.RoundTripper
+	// rollouts serves the invocations of the rollout function.
+	rollouts http.RoundTripper
 	// dropCreates makes the router drop the calls that create a resource.
 	dropCreates atomic.Bool
 }
 
 func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 	s, ok := calls.SignatureOf(req)
+	if ok && s.Service == "lambda" && strings.Contains(req.URL.Path, rolloutFunction) {
+		return r.rollouts.RoundTrip(req)
+	}
 	if ok && s.Service == "lambda" {
 		if r.dropCreates.Load() && req.Method == http.MethodPost {
 			return nil, errors.New("the call was lost")
@@ -177,6 +182,7 @@ func newWorld(t *testing.T) *world {
 	admin := emulators.Config(t)
 	w.router = &router{next: admin.HTTPClient.(*http.Client).Transport, sandbox: at}
 	w.router.handler = handler{w}
+	w.router.rollouts = rolloutInvoker{w}
 	w.recorder = &calls.Recorder{Next: w.router, Principals: map[string]string{}, Place: calls.Place{Account: account}}
 	for _, p := range []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout", "caller", "responses"} {
 		w.recorder.Principals[keyOf(p)] = p
@@ -235,6 +241,7 @@ func (w *world) connect(clk clock.Clock) {
 		controlplane.RunStateMachineVariable: runMachine, controlplane.VaultKeyVariable: w.vaultKey, controlplane.PlaneNameVariable: "slipway",
 		controlplane.EventBusVariable: "default", controlplane.AccountConcurrencyVariable: "1000",
 		controlplane.ResponsesRoleVariable: responses, controlplane.RolloutStateMachineVariable: rolloutMachine,
+		controlplane.RolloutFunctionVariable: rolloutFunction,
 	}
 	get := func(name string) string { return variables[name] }
 	env, err := controlplane.ReadEnvironment(get)

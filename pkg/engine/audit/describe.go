@@ -121,6 +121,14 @@ func PublishesOnly(a *runlog.Audit) bool {
 	return a != nil && slices.Contains(a.Options, assetsOnlyOption)
 }
 
+// StartedRollout returns the rollout that the run of an upload has started, or "". The record may be nil.
+func StartedRollout(a *runlog.Audit) string {
+	if a == nil {
+		return ""
+	}
+	return a.StartedRollout
+}
+
 // CommandName returns what people call a run. The record may be nil.
 func CommandName(command runlog.Command, a *runlog.Audit) string {
 	switch {

@@ -37,9 +37,11 @@ const (
 	Failed    Standing = "FAILED"
 	Cancelled Standing = "CANCELLED"
 	Rejected  Standing = "REJECTED"
+	// StartedRollout means that the run of an upload with a flow has started its rollout. The run itself has deployed nothing.
+	StartedRollout Standing = "STARTED ROLLOUT"
 	// Expired means that nobody has decided an approval request in time.
 	Expired Standing = "EXPIRED"
-	// Refused means that an admission rule, a freeze or a rollout's policy has not allowed it.
+	// Refused means that an admission rule, a freeze or a rollout's policy has not allowed it, or that an upload's flow can't be used.
 	Refused Standing = "REFUSED"
 	// Superseded means that a newer run or rollout has taken its place.
 	Superseded Standing = "SUPERSEDED"
@@ -53,7 +55,7 @@ const (
 func All() []Standing {
 	return []Standing{
 		Waiting, Queued, NeedsApproval, Running, Settling, Interrupted, Paused,
-		Succeeded, Partial, Failed, Cancelled, Rejected, Expired, Refused, Superseded, Stopped, NotBegun,
+		Succeeded, Partial, Failed, Cancelled, Rejected, Expired, Refused, Superseded, Stopped, NotBegun, StartedRollout,
 	}
 }
 
@@ -72,6 +74,8 @@ type Facts struct {
 	Wait string
 	// Dead is true if its process has ended. Resumable is true if another process can continue it, as with a rollout.
 	Dead, Resumable bool
+	// Flow is true for the run of an upload with a flow, unless it was interrupted. Such a run either starts a rollout or is refused.
+	Flow bool
 }
 
 // endings has the failures that get a word of their own.
@@ -93,6 +97,12 @@ func Of(f Facts) Standing {
 		if ending, has := endings[f.Code]; has && f.Result != runlog.ResultSucceeded {
 			return ending
 		}
+		if f.Flow && f.Result == runlog.ResultSucceeded {
+			return StartedRollout
+		}
+		if f.Flow {
+			return Refused
+		}
 		return Standing(f.Result)
 	case f.Dead && f.Resumable:
 		return Paused
@@ -112,7 +122,7 @@ func Of(f Facts) Standing {
 
 // OfRun returns the standing of a run. dead is true if its process has ended.
 func OfRun(h runlog.Header, dead bool) Standing {
-	f := Facts{Result: h.Result, Status: h.Status, Wait: h.Waiting.Kind(), Dead: dead}
+	f := Facts{Result: h.Result, Status: h.Status, Wait: h.Waiting.Kind(), Dead: dead, Flow: h.Audit.HasFlow() && h.Epoch == 0}
 	if h.Failure != nil {
 		f.Code = h.Failure.Code
 	}

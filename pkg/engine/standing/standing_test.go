@@ -33,6 +33,9 @@ func TestOf(t *testing.T) {
 		"an expiry":                            {failed(codes.ApprovalExpired), standing.Expired},
 		"a rule":                               {failed(codes.NotAdmitted), standing.Refused},
 		"a freeze":                             {failed(codes.Frozen), standing.Refused},
+		"a flow has started":                   {standing.Facts{Result: runlog.ResultSucceeded, Flow: true}, standing.StartedRollout},
+		"a flow is broken":                     {standing.Facts{Result: runlog.ResultFailed, Code: "invalid_flow", Flow: true}, standing.Refused},
+		"a flow is cancelled":                  {standing.Facts{Result: runlog.ResultFailed, Code: codes.Cancelled, Flow: true}, standing.Cancelled},
 		"a newer deploy":                       {standing.Facts{Result: runlog.ResultPartial, Code: codes.Superseded}, standing.Superseded},
 		"something is not in force":            {standing.Facts{Result: runlog.ResultPartial, Code: codes.NotInForce}, standing.Partial},
 	} {

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/inboxnotice"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -248,6 +249,9 @@ func TestABrokenOrForbiddenFlowIsARefusedRunWithARecord(t *testing.T) {
 			h := p.upload(upload)
 
 			p.failed(h.RunID, c.want)
+			if got := standing.OfRun(h, false); h.Audit.HasFlow() && got != standing.Refused {
+				t.Errorf("the run is %s, want it refused", got)
+			}
 			p.wantRollouts(0)
 			records, err := audit.Search(p.ctx, p.plane.Engine.Objects, audit.Filter{}, p.plane.Engine.Clock.Now())
 			p.must(err)
@@ -474,6 +478,9 @@ func TestAnInterruptedRunNamesTheRolloutThatItHasStarted(t *testing.T) {
 	p.crashes = []string{"States.Runtime"}
 	p.execute(x.Name(), x.RunID)
 
+	if got := standing.OfRun(p.header(x.RunID), false); got != standing.Failed {
+		t.Errorf("the run is %s, want it failed", got)
+	}
 	if got := p.header(x.RunID).Failure.Detail; !strings.Contains(got, "`slipway runs show "+started.Rollout+"`") {
 		t.Errorf("the run has failed with %q, want its rollout", got)
 	}

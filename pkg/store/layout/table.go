@@ -526,11 +526,11 @@ var (
 	})
 	_ = add(Entry{
 		Bucket: UploadsBucket, Pattern: InboxPrefix,
-		Access: Access{Planner: ReadVersion, Publisher: ReadVersion, Trigger: ReadVersion},
+		Access: Access{Planner: ReadVersion, Publisher: ReadVersion, Trigger: ReadVersion, Rollout: ReadVersion},
 	})
 	InboxUpload = add(Entry{
 		Bucket: UploadsBucket, Pattern: InboxPrefix + "{inbox}/{file...}",
-		Contents: "a cloud assembly that starts a deployment",
+		Contents: "a cloud assembly that starts a deployment or a rollout",
 	})
 )
 
