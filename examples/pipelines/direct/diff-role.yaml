@@ -56,6 +56,7 @@ Resources:
                   - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/stacks/*
                   - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/prefixes/cdkd/*
                   - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/claims/*
+                  - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/deployed/*
                   - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/exported/*
                   - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/groups/*
                   - !Sub arn:${AWS::Partition}:s3:::cdkd-state-${AWS::AccountId}/slipway/moves/*
