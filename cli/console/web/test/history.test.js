@@ -219,6 +219,20 @@ test("a producer names its weak readers, and a search opens the generated output
   });
 });
 
+test("the history has the moves of a deploy and of a state command", async () => {
+  const { dir, slipway, look, deploy } = app();
+  deploy({ Shop: { Resources: { Tickets: queue({}) } } });
+  writeFileSync(join(dir, "cdk.out/slipway.moves.json"), JSON.stringify({ moves: [{ from: "Shop.Tickets", to: "Shop.Cases" }] }));
+  deploy({ Shop: { Resources: { Cases: queue({}) } } });
+  slipway("state mv Shop Cases Archive --yes");
+
+  await look([], async (page) => {
+    await open(page, "Shop", "History");
+    assert.equal(await diffOf(page, 0), "= move Archive SQS::Queue (from Cases)");
+    assert.equal(await diffOf(page, 1), "= move Cases SQS::Queue (from Tickets)");
+  });
+});
+
 test("at 400 pixels, no name is cut and no status or diff is off the screen", async () => {
   const { slipway, look, deploy, behindState } = app();
   const name = "Prod-Payments-ReconciliationService";
