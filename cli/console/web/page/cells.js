@@ -50,7 +50,7 @@ export function commit(run) {
 }
 
 /** The commit that a stack runs, and why it may run something else. @param {Row} row */
-export const running = ({ has, mark }) => (has?.commit || mark) && html`<span class="running">${commit(has)}${mark && badge(mark)}</span>`;
+export const running = ({ has, mark }) => (has?.commit || mark) && html`<span class="marked">${commit(has)}${mark && badge(mark)}</span>`;
 
 /** @param {Freeze} freeze */
 function freezeNotice({ reason, from, until, current, stacks, environments }) {
