@@ -349,3 +349,14 @@ func TestTheApprovalOfOneStacksRunIsOnTheBoard(t *testing.T) {
 
 	wantCells(t, read(t, Source{Log: log}), "[web] development:", "[web] production: | c1 waits for an approval slipway runs approve stack")
 }
+
+func TestACellLinksToTheRetryThatHasDeployedItsVersion(t *testing.T) {
+	retried := &deployed.Source{Run: "run", Rollout: "2", Version: "1"}
+
+	b := read(t, Source{Stacks: []deployed.Stack{stack("1", "web", deployed.Record{Has: retried})}})
+
+	want := Origin{Name: "1", Rollout: "2", Version: "1"}
+	if got := b.Tables[0].Apps[0].Cells[0].Running[0].Origin; got != want {
+		t.Errorf("the cell has %+v, want %+v", got, want)
+	}
+}
