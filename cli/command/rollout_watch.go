@@ -98,8 +98,14 @@ func (rc rolloutClient) showSlowOperations(ctx context.Context, r *views.Rollout
 }
 
 // offerPlans adds to r the plans that are awaiting approval. If they can't be read, it only prints a warning, because the command can
-// continue without them.
+// continue without them. For a failed rollout, it adds why a retry would be in vain.
 func (rc rolloutClient) offerPlans(ctx context.Context, r *views.RolloutDocument) {
+	if !rc.json && r.CanBeRetried() {
+		// Showing a rollout needs no admission rule, so the advice to retry stays if the query fails.
+		review, _ := rc.plane.Capabilities().RolloutQueries.Plans(ctx, r.ID)
+		r.CannotRetry = review.CannotRetry
+	}
+
 	if err := readPlans(ctx, rc.plane, r); err != nil {
 		rc.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "plan_unreadable", Summary: "the plans of the approval can't be read",

@@ -32,6 +32,8 @@ type RolloutDocument struct {
 	Events   []eventlog.Event `json:"events"`
 	// Simulated is true in the sandbox.
 	Simulated bool `json:"simulated,omitempty"`
+	// CannotRetry takes the place of the advice to retry a failed rollout.
+	CannotRetry *diag.Diagnostic `json:"-"`
 }
 
 // AlarmDocument is the JSON form of a simulated CloudWatch alarm, with the alarm state that the user has set.
@@ -290,7 +292,13 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	if wasCancelled(r.Summary) && lastWord(r.Failure.StepType) == "deploy" {
 		s.Notice("The cancelled deploy may have updated a stack in part. `slipway rollback STACK` rolls that back, and `slipway rollout revert ENVIRONMENT` returns all stacks.")
 	}
-	if reverted && r.canBeRetried() {
+	switch {
+	case !reverted || !r.CanBeRetried():
+	case r.CannotRetry != nil:
+		why := *r.CannotRetry
+		why.Severity = diag.Warning
+		s.Diagnostics(diag.Diagnostics{why})
+	default:
 		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
 	}
 	switch {
@@ -308,9 +316,9 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	return nil
 }
 
-// canBeRetried reports whether a failed rollout is worth retrying. Its first step must have started, and its error must be one that might
+// CanBeRetried reports whether a failed rollout is worth retrying. Its first step must have started, and its error must be one that might
 // not occur again.
-func (r *RolloutDocument) canBeRetried() bool {
+func (r *RolloutDocument) CanBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", codes.Superseded, "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!eventlog.NeedsNewRollout(r.Events) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })

@@ -2,7 +2,7 @@
 //
 // What a stack runs comes from its record in package deployed, whether a rollout or a plain deploy has written that. Rollouts add the
 // columns and the further lines of a cell. The board reads their index, and the events of each app's open and newest ones. Of those reads,
-// only the index grows with the number of finished rollouts. It reads no state.
+// only the index grows with the number of finished rollouts. It reads no state, except before it advises a retry.
 //
 // apps.go groups the stacks into rows, and columns.go into columns. running.go says what a cell runs, and activity.go what a rollout does
 // there. tables.go puts them together.

@@ -48,6 +48,8 @@ type Source struct {
 	Open []*spec.Order
 	// HeldBack reports whether a freeze would refuse the approval that a rollout itself has requested. It is called only if there are freezes.
 	HeldBack func(ctx context.Context, id string) (bool, error)
+	// CanRetry reports whether a retry of a failed rollout would be accepted, and would not be stale.
+	CanRetry func(ctx context.Context, id string) (bool, error)
 	// RetryTime is how long after its end a rollout can be retried.
 	RetryTime time.Duration
 	Now       time.Time
@@ -66,7 +68,9 @@ func Read(ctx context.Context, src Source) (Board, error) {
 	if err := reading.Wait(); err != nil {
 		return Board{}, err
 	}
-	return r.board(apps), nil
+
+	b := r.board(apps)
+	return b, r.checkRetries(ctx, b)
 }
 
 // reader builds one board.

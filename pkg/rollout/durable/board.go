@@ -19,7 +19,7 @@ import (
 
 // Board returns where each app that the viewer may see is on its way to production. cache may be nil.
 func (e *Engine) Board(ctx context.Context, viewer board.Viewer, cache *deployed.Cache) (board.Board, error) {
-	src := board.Source{Viewer: viewer, Log: e.log(), HeldBack: e.isHeldBack, RetryTime: retryTime, Now: e.now()}
+	src := board.Source{Viewer: viewer, Log: e.log(), HeldBack: e.isHeldBack, CanRetry: e.canRetry, RetryTime: retryTime, Now: e.now()}
 
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
@@ -59,6 +59,11 @@ func (e *Engine) isHeldBack(ctx context.Context, id string) (bool, error) {
 
 	frozen, err := e.freezeOfRequest(ctx, o, j, *now.Approval)
 	return frozen != nil, err
+}
+
+func (e *Engine) canRetry(ctx context.Context, id string) (bool, error) {
+	why, err := e.cannotRetry(ctx, id)
+	return why == nil, err
 }
 
 // stacksOfBoard returns the stacks that the viewer may see, without those of previews.

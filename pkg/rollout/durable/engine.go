@@ -25,6 +25,7 @@
 //   - refusals.go, audit.go: the audit records of refused steps, and the approvals in the records of runs.
 //   - outbox.go: delivering events to the run log and the receiver. callback.go has the receiver's format.
 //   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts. board.go reads the board.
+//     retry.go says whether a view may advise a retry.
 //   - precheck.go: finding out whether a rollout would fail before its first step, without starting it.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.
 //   - localsite.go: what a rollout may do with --local and --direct. Package hosted has the same for a control plane.

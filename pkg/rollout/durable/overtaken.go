@@ -126,7 +126,7 @@ func (t *turn) endIfOvertaken(ctx context.Context, id string, w Work) error {
 	if err != nil {
 		return err
 	}
-	older := freshness{t.Engine, o, j}
+	older := freshness{Engine: t.Engine, order: o, j: j}
 	d, err := older.decideIfOvertaken(ctx, summary.Approval)
 	if err != nil || d == nil || d.Result != overtaken {
 		return err

@@ -334,7 +334,7 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 }
 
 // Plans returns the plans that an approver should review for a rollout's pending approval request. A plan is withheld if visible returns
-// false for any of its stacks.
+// false for any of its stacks. For a rollout that has failed, it returns only why that can't be retried.
 func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackRef) bool) (spec.Review, error) {
 	request := spec.Review{Plans: []spec.Plan{}}
 	o, err := e.Order(ctx, id)
@@ -342,9 +342,14 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 		return request, err
 	}
 	j, summary, err := e.loadLog(ctx, id)
+	hidden := slices.ContainsFunc(o.Targets(), func(t spec.Target) bool { return !visible(t.Place) })
+	if err == nil && summary.Over() && summary.Failure != nil && !hidden {
+		request.CannotRetry, err = e.cannotRetry(ctx, id)
+	}
 	if err != nil || summary.Approval == nil {
 		return request, err
 	}
+
 	request.Reply = summary.Approval.Reply
 	if request.Reply != eventlog.RevertReply || o.Revert != nil { // The message of a failed rollout says nothing about its revert.
 		request.Message = o.Origin.Message
@@ -380,7 +385,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 			if p.Failure != nil {
 				approved = nil
 			}
-			_, err := freshness{e, o, j}.check(ctx, stack, approved)
+			_, err := freshness{Engine: e, order: o, j: j, inReview: true}.check(ctx, stack, approved)
 			if stale, ok := errors.AsType[*spec.Failure](err); ok {
 				shown.Stale = append(shown.Stale, stale.Message)
 			} else if err != nil {

@@ -167,7 +167,7 @@ func (e *Engine) park(ctx context.Context, in Input) error {
 		if err != nil {
 			return err
 		}
-		if _, err := (freshness{e, o, j}).decideIfOvertaken(ctx, summary.Approval); err != nil {
+		if _, err := (freshness{Engine: e, order: o, j: j}).decideIfOvertaken(ctx, summary.Approval); err != nil {
 			return err
 		}
 	}

@@ -147,9 +147,11 @@ type freshness struct {
 	*Engine
 	order *spec.Order
 	j     *replayLog
+	// inReview is true if the failure is only shown to an approver. The rollout still waits, and so can't be retried yet.
+	inReview bool
 }
 
-func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} }
+func (t *turn) freshness() freshness { return freshness{Engine: t.Engine, order: t.order, j: t.j} }
 
 // check returns the current state of a stack. It also returns a *spec.Failure if the rollout must not overwrite that state. The argument
 // approved is the plan that was approved, and may be nil.
@@ -228,6 +230,8 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 	case f.j.Revert.Open():
 		return spec.Failf("stale", "the revert is stale: %s", fmt.Sprintf(format, args...))
 	case f.order.Legacy:
+	case f.inReview:
+		next = "Reject the request. `slipway runs show " + f.order.ID + "` then says how to go on."
 	case newer:
 		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
 	default:
@@ -343,20 +347,22 @@ func (t *turn) checkVersionUnchanged(ctx context.Context, work []Work) error {
 			return !t.order.DeploysBefore(t.summary.Step.Position, target)
 		})...)
 	}
-	err := parallel.Each(deployed, func(target spec.Target) error {
-		s, err := t.observeRecord(ctx, target.Place)
-		if err != nil {
-			return err
-		}
-		if running, ok := versions.StillAt(s, t.order.Version()); ok && !running.Changed {
-			return nil
-		}
+	return parallel.Each(deployed, func(target spec.Target) error { return t.freshness().checkStillAt(ctx, target.Place) })
+}
 
-		stale := spec.Failf("stale", "the rollout is stale: something else has been deployed to %s, so this step would not test version %s. Start a new rollout.",
-			target.Place, t.order.Version())
-		return t.freshness().staleOrSuperseded(ctx, &s.Record, stale)
-	})
-	return err
+// checkStillAt returns a *spec.Failure if a stack no longer has this rollout's version.
+func (f freshness) checkStillAt(ctx context.Context, stack addrs.StackRef) error {
+	s, err := f.observeRecord(ctx, stack)
+	if err != nil {
+		return err
+	}
+	if running, ok := versions.StillAt(s, f.order.Version()); ok && !running.Changed {
+		return nil
+	}
+
+	stale := spec.Failf("stale", "the rollout is stale: something else has been deployed to %s, so this step would not test version %s. Start a new rollout.",
+		stack, f.order.Version())
+	return f.staleOrSuperseded(ctx, &s.Record, stale)
 }
 
 func (f freshness) writerOf(ctx context.Context, now observed, record *versions.Record) (writer, error) {

@@ -62,7 +62,7 @@ func TestAnotherToolThatReturnsToThePreviousStateMakesARolloutStale(t *testing.T
 				w.must(err)
 
 				newer := &spec.Order{ID: "newer", Start: spec.Start{Rank: "2", Baseline: baseline}}
-				_, err = freshness{w.engine, newer, &replayLog{}}.check(ctx, contested, nil)
+				_, err = freshness{Engine: w.engine, order: newer, j: &replayLog{}}.check(ctx, contested, nil)
 				w.must(unlessFailure(err))
 				if _, stale := errors.AsType[*spec.Failure](err); stale != c.stale {
 					w.t.Errorf("the check returns %v, want stale to be %t", err, c.stale)

@@ -24,6 +24,8 @@ type Review struct {
 	Reverted []string `json:"reverted,omitempty"`
 	// Actions says which decisions the caller can't make now.
 	Actions standing.Actions `json:"actions,omitzero"`
+	// CannotRetry is set if the rollout has failed, and a retry without --allow-stale would be refused or fail as stale.
+	CannotRetry *diag.Diagnostic `json:"cannotRetry,omitempty"`
 }
 
 // Plan describes the changes that a step or a revert will make in one environment.
