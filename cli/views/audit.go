@@ -33,17 +33,13 @@ func printAudit(w io.Writer, command runlog.Command, a *runlog.Audit) {
 	if a == nil {
 		return
 	}
-	fact := func(label, value string) {
-		if value != "" {
-			_, _ = fmt.Fprintf(w, "  %-13s %s\n", label, Clean(value))
-		}
-	}
+	fact := func(label, value string) { printFact(w, label, value) }
 	fact("requested by", principalAndName(audit.RequesterWithID(a), a.Name))
 	fact("credentials", a.Credentials)
 	if u := a.Uploader; u != nil && u.Requester+u.SourceIP+u.RequestID != "" {
 		fact("uploaded by", fmt.Sprintf("%s from %s, S3 request %s", u.Requester, u.SourceIP, u.RequestID))
 	}
-	fact("message", a.Message)
+	fact("message", claimedMessage(a.Message))
 	fact("archive", audit.Archive(a))
 	fact("source", audit.Claimed(a.SourceURL))
 	fact("flow", a.Flow)
