@@ -241,8 +241,8 @@ func TestARefusalIsRecordedOnceAndDeploysNothingAfterACrash(t *testing.T) {
 		t.Run("", func(t *testing.T) {
 			p := newPipeline(t, false)
 			m := p.merge("next", approval, toStaging)
-			p.freeze(stagingAccount)
 			m.must(m.rolloutsAs(boss).Decide(m.ctx, m.id, spec.Decision{Reply: "reply-1", Result: spec.Approve}))
+			p.freeze(stagingAccount)
 
 			// The responses of these turns are lost, so nothing executes their runs.
 			objects := p.plane.Engine.Objects
