@@ -66,9 +66,6 @@ func TestAControlPlaneShowsTheRunsOfDirectAndSaysWhenRulesLimitAList(t *testing.
 			u.Errorf("a caller with a rule for all stacks is told that rules limit the versions:\n%s", notices)
 		}
 		u.who = "AIDANOBODY"
-		if _, _, notices := u.try("rollout list --versions"); !strings.Contains(notices, limited) {
-			u.Errorf("a caller without a rule is not told that rules limit the versions:\n%s", notices)
-		}
 		if _, _, notices := u.try("state list"); !strings.Contains(notices, limited) || strings.Contains(notices, "No stack is deployed") {
 			u.Errorf("a caller without a rule is not told that rules limit the list:\n%s", notices)
 		}

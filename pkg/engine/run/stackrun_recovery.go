@@ -107,18 +107,23 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	if _, err := w.Files.CheckFence(ctx); err != nil {
 		return Settled{}, err
 	}
+	untouched := l.StateETag == h.StateETag // No later run has written the state.
 	if err := w.ApplyResults(ctx, &h, file, ops, l); err != nil {
 		return Settled{}, err
 	}
 	if err := w.Save(ctx, l, h, file.Interim(l)); err != nil {
 		return Settled{}, err
 	}
-	if file.Replay != nil {
-		closer := e.closer()
-		closer.StateWriter = w
-		if err := closer.FinishInterruptedReplay(ctx, &h, file, ops, l); err != nil {
-			return Settled{}, err
-		}
+	closer := e.closer()
+	closer.StateWriter = w
+	switch {
+	case file.Replay != nil:
+		err = closer.FinishInterruptedReplay(ctx, &h, file, ops, l)
+	case h.Command == runlog.CommandDestroy && untouched:
+		err = closer.FinishInterruptedDestroy(ctx, &h, file, ops, l)
+	}
+	if err != nil {
+		return Settled{}, err
 	}
 	h.StateETag = l.StateETag
 	h.SidecarETag = l.SidecarETag

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -14,6 +15,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
+
+// FinishInterruptedDestroy removes the files of a nested stack whose destroy was interrupted after its last operation. The dead run may have
+// sent the delete of the state already. If that arrived after the recovery, the parent would list a nested stack that has no state.
+func (c Closer) FinishInterruptedDestroy(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+	isNested := h.Stack.Name != state.OutermostStack(h.Stack.Name)
+	if !isNested || ws.Persisted == nil || ws.HasResources() {
+		return nil
+	}
+	if done, err := WorkDone(ctx, c.Objects, *h); err != nil || !done {
+		return err
+	}
+
+	var req request.Request
+	err := runstore.Get(ctx, c.Objects, runstore.RequestKey(h.RunID), &req)
+	if err != nil {
+		return err
+	}
+	if _, ws.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
+		return err
+	}
+	return c.finishDestroy(ctx, h, req, file, ops, ws)
+}
 
 // finishDestroy removes a destroyed stack's files and exports. It does nothing while the stack still has resources.
 func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
