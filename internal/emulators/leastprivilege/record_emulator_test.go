@@ -250,7 +250,7 @@ func (w *world) deadRuns(i int) {
 			Stacks:    []request.Stack{stack},
 		})
 		w.must(err)
-		id = w.abandonRun(h.RunID)
+		id = w.abandonRun(h.RunID, h.Execution)
 	}
 	var settled run.Settled
 	for !settled.Settled {
@@ -262,15 +262,15 @@ func (w *world) deadRuns(i int) {
 
 // abandonRun simulates a deploy that dies. It starts the parent run with the given ID and the child run for its one stack. It drops the AWS
 // request of the stack's first operation, and then leaves the runs unfinished. It returns the child run's ID.
-func (w *world) abandonRun(deployment string) string {
+func (w *world) abandonRun(deployment, execution string) string {
 	w.Helper()
-	in := run.PlannerInput{Action: run.ActionOpen, RunID: deployment, Proceed: true}
+	in := run.PlannerInput{Action: run.ActionOpen, RunID: deployment, Execution: execution, Proceed: true}
 	var wave step.Step
 	// The run waits while it recovers the stack's previous run, which was interrupted.
 	for wave.Kind != step.Wave {
 		wave = step.Step{}
 		w.call("planner", in, &wave)
-		in = run.PlannerInput{Action: run.ActionNext, RunID: wave.RunID, Decision: wave.Decision, Proceed: true}
+		in = run.PlannerInput{Action: run.ActionNext, RunID: wave.RunID, Decision: wave.Decision, Execution: execution, Proceed: true}
 		switch wave.Kind {
 		case step.Open:
 			in.Action = run.ActionOpen
@@ -294,7 +294,21 @@ var (
 	auditTime     = regexp.MustCompile(`/(audit|audit-reads)/\d{4}/\d\d/\d\d/[\d.]+-`)
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)
 	failureHash   = regexp.MustCompile(`/failed\.[0-9a-f]{16}\.json$`)
+	// rolloutID also matches the IDs that the test chooses, which begin with chosenRollouts and are the same in every recording.
+	rolloutID = regexp.MustCompile(`\b\d{18}\b`)
 )
+
+const chosenRollouts = "2611292131"
+
+// withoutRolloutIDs replaces the IDs of the rollouts that an inbox has started, because they derive from the time.
+func withoutRolloutIDs(text string) string {
+	return rolloutID.ReplaceAllStringFunc(text, func(id string) string {
+		if strings.HasPrefix(id, chosenRollouts) {
+			return id
+		}
+		return "{rollout}"
+	})
+}
 
 // dependsOnTiming matches the recorded calls that a provisioner makes only if an operation or a wave lasts long enough. They stay in the
 // recording when a run does not make them.
@@ -318,8 +332,9 @@ func (w *world) compare() {
 		seen[text] = true
 		return known
 	})
-	var made bytes.Buffer
-	w.must(calls.Write(&made, got))
+	var lines bytes.Buffer
+	w.must(calls.Write(&lines, got))
+	made := bytes.NewBufferString(withoutRolloutIDs(lines.String()))
 	known, err := os.ReadFile(recording)
 	w.must(err)
 	for line := range strings.Lines(string(known)) {
