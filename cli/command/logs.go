@@ -54,7 +54,7 @@ The sandbox of --local runs no code, so it has no logs.`,
 }
 
 func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) error {
-	since, err := parseSince(f.Since, inv.Clock.Now())
+	since, err := parsePastTime("--since", f.Since, inv.Clock.Now())
 	if err != nil {
 		return err
 	}
@@ -210,8 +210,9 @@ func logPrefixFlags(p functionlogs.Problem) string {
 // sinceLayouts are the forms of a time for --since, after a space between the date and the time has been replaced by a T.
 var sinceLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly}
 
-// parseSince converts a duration before now, or a time, to a time. A time without a zone is in UTC, like those that Slipway prints.
-func parseSince(text string, now time.Time) (time.Time, error) {
+// parsePastTime converts the value of a flag, which is a duration before now or a time.
+// A time without a zone is in UTC, like those that Slipway prints.
+func parsePastTime(flag, text string, now time.Time) (time.Time, error) {
 	ago, err := input.ParseDuration(text)
 	since := now.Add(-ago)
 	for _, layout := range sinceLayouts {
@@ -221,9 +222,9 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 	}
 	switch {
 	case err != nil:
-		return since, usage(fmt.Sprintf("--since can't be %q", text), "Give a duration such as 30m or 2d, or a time such as 2026-03-01T09:30:00Z.")
+		return since, usage(fmt.Sprintf("%s can't be %q", flag, text), "Give a duration such as 30m or 2d, or a time such as 2026-03-01T09:30:00Z.")
 	case since.After(now):
-		return since, usage("--since "+text+" is in the future", "It is now "+now.UTC().Format(time.RFC3339)+". A time without a zone is in UTC.")
+		return since, usage(flag+" "+text+" is in the future", "It is now "+now.UTC().Format(time.RFC3339)+". A time without a zone is in UTC.")
 	case since.Unix() < 0:
 		return time.Unix(0, 0), nil // CloudWatch Logs rejects earlier times.
 	}

@@ -12,7 +12,7 @@ func TestSinceIsADurationOrATime(t *testing.T) {
 		"2026-03-01T09:30": "2026-03-01 09:30:00", "2026-03-01T09:30:00.5+02:00": "2026-03-01 07:30:00", "1900-01-01": "1970-01-01 00:00:00",
 		"-5m": "", "2026-03-03": "", "5": "", "": "",
 	} {
-		since, err := parseSince(text, now)
+		since, err := parsePastTime("--since", text, now)
 		if got := since.UTC().Format(time.DateTime); (err != nil) != (want == "") || (err == nil && got != want) {
 			t.Errorf("%q: got %s and %v, want %q", text, got, err, want)
 		}

@@ -15,18 +15,38 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// reportInterrupted names the interrupted runs of the stacks that a listing shows.
-func reportInterrupted(ctx context.Context, streams *views.Streams, p plane.Plane, shown func(runlog.Header) bool) {
-	findDead := p.Capabilities().Dead
-	if findDead == nil {
-		return
+// deadRuns are the unfinished runs whose process has ended.
+type deadRuns []runlog.Header
+
+// findDeadRuns returns none on a control plane, which recovers its runs itself.
+func findDeadRuns(ctx context.Context, p plane.Plane) deadRuns {
+	find := p.Capabilities().Dead
+	if find == nil {
+		return nil
 	}
-	dead, _ := findDead(ctx) // A run that can't be checked is listed as it is stored.
-	for _, h := range dead {
+	dead, _ := find(ctx) // A run that can't be checked is listed as it is stored.
+	return dead
+}
+
+// mark updates the standing of an entry whose run is dead.
+func (d deadRuns) mark(e *views.RunEntry) {
+	if slices.ContainsFunc(d, func(h runlog.Header) bool { return h.RunID == e.RunID }) {
+		e.NoteInterrupted()
+	}
+}
+
+// report names the interrupted runs of the stacks that a listing shows.
+func (d deadRuns) report(streams *views.Streams, shown func(runlog.Header) bool) {
+	for _, h := range d {
 		if h.Kind == runlog.KindStack && shown(h) {
 			streams.Notice("%s", resume.InterruptedNotice(h))
 		}
 	}
+}
+
+// reportInterrupted finds and names the interrupted runs of the stacks that a listing shows.
+func reportInterrupted(ctx context.Context, streams *views.Streams, p plane.Plane, shown func(runlog.Header) bool) {
+	findDeadRuns(ctx, p).report(streams, shown)
 }
 
 // readOnlyPlane reports the interrupted runs that its Plane would recover.

@@ -57,9 +57,9 @@ func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlo
 
 // runEntry builds a run's entry for a list of runs. The children argument holds the runs of the individual stacks.
 func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
-	e := views.NewRunEntry(h)
 	locate.SortByStartTime(children)
-	e.Waiting = timeline.WaitingRun(h, children).Waiting
+	h.Waiting = timeline.WaitingRun(h, children).Waiting
+	e := views.NewRunEntry(h)
 	for _, c := range children {
 		e.AddStack(c.Stack)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -29,8 +30,10 @@ const defaultAuditPeriod = 30 * oneDay
 
 // auditFlags are the flags that make `slipway runs list` search the audit trail.
 type auditFlags struct {
-	filter       audit.Filter
-	since, until time.Duration
+	filter audit.Filter
+	// sinceText and untilText are the values of --since and --until. since and until are zero without them.
+	sinceText, untilText string
+	since, until         time.Time
 }
 
 func (f *auditFlags) register(fs *pflag.FlagSet) {
@@ -40,33 +43,49 @@ func (f *auditFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.filter.Option, "with-option", "", "show only the runs with the option `NAME`, such as removeProtection")
 	fs.StringVar(&f.filter.Commit, "commit", "", "show only the runs of the git commit that begins with `HASH`")
 	fs.StringVar(&f.filter.Assembly, "assembly", "", "show only the runs of the assembly whose digest begins with `HASH`")
-	durationFlag(fs, &f.since, "since", 0, "search the audit trail back to `TIME` ago (default with these filters: 30d)")
-	durationFlag(fs, &f.until, "until", 0, "search the audit trail up to `TIME` ago")
+	fs.StringVar(&f.sinceText, "since", "", "search the audit trail back to `TIME`: a duration ago, or a time such as 2026-03-01 (default with these filters: 30d)")
+	fs.StringVar(&f.untilText, "until", "", "search the audit trail up to `TIME`")
+}
+
+// parseTimes sets since and until. A duration of 0 is like no value.
+func (f *auditFlags) parseTimes(now time.Time) error {
+	parse := func(flag, text string) (time.Time, error) {
+		if ago, err := input.ParseDuration(text); text == "" || (err == nil && ago == 0) {
+			return time.Time{}, nil
+		}
+		return parsePastTime(flag, text, now)
+	}
+
+	var err error
+	if f.since, err = parse("--since", f.sinceText); err != nil {
+		return err
+	}
+	if f.until, err = parse("--until", f.untilText); err != nil {
+		return err
+	}
+	if !f.until.IsZero() && !f.since.Before(f.until) {
+		return usage("--since must be longer ago than --until", "")
+	}
+	return nil
 }
 
 func (f *auditFlags) given() bool {
-	return f.since != 0 || f.until != 0 || !reflect.ValueOf(f.filter).IsZero()
+	return !f.since.IsZero() || !f.until.IsZero() || !reflect.ValueOf(f.filter).IsZero()
 }
 
 // beginning returns the time back to which a search goes.
 func (f *auditFlags) beginning(now time.Time) time.Time {
-	return now.Add(-cmp.Or(f.since, f.until+defaultAuditPeriod))
+	return cmp.Or(f.since, cmp.Or(f.until, now).Add(-defaultAuditPeriod))
 }
 
 // auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`. See cut for gap.
 func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.StackRef) (_ []views.RunEntry, gap string, _ error) {
-	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
-		return nil, "", usage("--since must be longer ago than --until, and neither can be negative", "")
-	}
 	filter := f.audit.filter
 	if filter.Commit == audit.ShortCommit(filter.Commit) {
 		filter.Commit = strings.TrimSuffix(filter.Commit, "-dirty") // The list prints that after the beginning of a hash.
 	}
-	now := b.Clock.Now()
-	filter.Since = f.audit.beginning(now)
-	if f.audit.until > 0 {
-		filter.Until = now.Add(-f.audit.until)
-	}
+	filter.Since = f.audit.beginning(b.Clock.Now())
+	filter.Until = f.audit.until
 	if !f.All {
 		filter.Except = tasks.ReadingCommands
 	}
@@ -82,7 +101,11 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []add
 	if err != nil {
 		return nil, "", fmt.Errorf("listing the open runs: %w", err)
 	}
-	list, limit, err := searchAll(ctx, b, filters, f.Limit)
+	wanted := f.Limit
+	if len(f.standings) > 0 { // The audit trail can't filter by status, so the limit applies afterwards.
+		wanted = 0
+	}
+	list, limit, err := searchAll(ctx, b, filters, wanted)
 	if err != nil {
 		return nil, "", err
 	}
@@ -106,9 +129,9 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []add
 	}
 
 	limited := *f
-	limited.Limit = limit
+	limited.Limit = cmp.Or(f.Limit, limit)
 	entries, gap = limited.cut(entries, 0)
-	if limit != f.Limit {
+	if limit != wanted {
 		gap = "The period has too many runs to search them all. " + gap
 	}
 	return entries, gap, nil
@@ -177,6 +200,9 @@ func withRequesters(ctx context.Context, log runlog.Store, entries []views.RunEn
 			byID[id] = root
 		}
 		entries[i].Audit = cmp.Or(e.Audit, root.Audit)
+		if root.RunID != e.RunID {
+			entries[i].RequestedAt = root.CreatedAt
+		}
 	}
 	return nil
 }

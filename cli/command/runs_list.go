@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
@@ -34,6 +35,10 @@ type runsListFlags struct {
 	audit    auditFlags
 	// resource is the address of a resource or a construct.
 	resource string
+	// statuses has the values of --status, and standings what they mean.
+	statuses  []string
+	standings []standing.Standing
+	dead      deadRuns
 }
 
 func newRunsList(inv *invocation) *cobra.Command {
@@ -59,7 +64,8 @@ still wait or run. A list that leaves out runs says so.`,
   # Who has changed a queue, and when
   slipway runs list guestbook-web/Queue --local
   # What ann has deployed in the last year
-  slipway runs list --by ann --since 365d --local`,
+  slipway runs list --by ann --since 365d --local
+  slipway runs list --status failed,interrupted --local`,
 		Args:              argumentsBetween(0, 1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsList(cmd.Context(), inv, f, args) },
@@ -67,6 +73,7 @@ still wait or run. A list that leaves out runs says so.`,
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path, or of a Stage or a glob")
 		fs.BoolVar(&f.All, "all", false, "include the runs of single stacks, and runs that only plan")
+		fs.StringSliceVar(&f.statuses, "status", nil, "show only the runs with a `STATUS` such as failed or needs-approval (repeatable)")
 		fs.IntVar(&f.Limit, "limit", defaultListedRuns, "at most `N` runs; a search of the audit trail ignores the default")
 		f.audit.register(fs)
 	})
@@ -77,6 +84,12 @@ still wait or run. A list that leaves out runs says so.`,
 func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []string) (err error) {
 	if f.Limit < 1 {
 		return usage("--limit must be at least 1", "")
+	}
+	if f.standings, err = parseStandings(f.statuses); err != nil {
+		return err
+	}
+	if err := f.audit.parseTimes(inv.Clock.Now()); err != nil {
+		return err
 	}
 	f.keepOpen = !inv.cmd.Flags().Changed("limit")
 	if f.keepOpen && f.audit.given() {
@@ -93,6 +106,7 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 
+	f.dead = findDeadRuns(ctx, b.plane)
 	entries, gap, err := findRuns(ctx, b, f, stacks)
 	if err == nil && len(entries) == 0 && f.resource != "" && f.Stack == "" {
 		if stacks, err = selectStageOrGlob(ctx, b, f); len(stacks) > 0 {
@@ -103,19 +117,22 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 
-	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
+	f.dead.report(inv.Streams, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
 	if gap != "" {
 		defer inv.Streams.Notice("%s", gap) // It follows the table.
 	}
 	if f.JSON {
 		return views.WriteJSON(inv.Streams.Out, entries)
 	}
-	if f.resource != "" && len(entries) == 0 {
+	if len(f.standings) > 0 && len(entries) == 0 {
+		inv.Streams.Notice("No run matches.")
+	} else if f.resource != "" && len(entries) == 0 {
 		inv.Streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
-		return nil
+	} else {
+		inv.Streams.RunTable(entries)
 	}
-	inv.Streams.RunTable(entries)
-	if len(stacks) == 0 && f.resource == "" && !f.audit.given() {
+	showsRequests := len(f.standings) == 0 || standing.NeedsApproval.Is(f.standings...)
+	if len(stacks) == 0 && f.resource == "" && !f.audit.given() && showsRequests {
 		noticeWaitingRollouts(ctx, b)
 	}
 	return nil
@@ -130,10 +147,12 @@ func noticeWaitingRollouts(ctx context.Context, b *backend) {
 	events, _ := parallel.Map(ids, func(id string) ([]eventlog.Event, error) { return log.Events(ctx, id, 0) })
 
 	for i := range events {
-		var s eventlog.Summary
+		s := eventlog.Summary{ID: ids[i]}
 		s.Add(events[i]...)
-		s.Expire(b.Clock.Now())
-		if s.Status == eventlog.Waiting {
+		if s.Approval == nil || log.Observe(ctx, &s, events[i], b.Clock.Now(), b.plane.Capabilities().RolloutPaused) != nil {
+			continue
+		}
+		if eventlog.PendingOf(s) != nil {
 			b.Streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", ids[i], ids[i])
 		}
 	}
@@ -165,9 +184,16 @@ func recentRuns(ctx context.Context, log runlog.Store, stack addrs.StackRef, f *
 	return all, nil
 }
 
-// cut applies the limit to the runs that were found, newest first. searched is how many runs recentRuns has returned, or 0. gap is the
+// cut applies --status and the limit to the runs that were found, newest first. searched is how many runs recentRuns has returned, or 0. gap is the
 // notice that the list needs if it is not complete.
 func (f *runsListFlags) cut(found []views.RunEntry, searched int) (shown []views.RunEntry, gap string) {
+	for i := range found {
+		f.dead.mark(&found[i])
+	}
+	if len(f.standings) > 0 {
+		found = slices.DeleteFunc(found, func(e views.RunEntry) bool { return !e.Standing.Is(f.standings...) })
+	}
+
 	shown = []views.RunEntry{}
 	for i, e := range found {
 		if f.Limit == 0 || i < f.Limit || (f.keepOpen && e.Status != runlog.StatusClosed) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
@@ -82,6 +83,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		return err
 	}
 	doc.Direct = history.IsDirect(h.RunID)
+	noteInterrupted(ctx, b, &doc)
 	if err := addChanges(ctx, b, history, &doc); err != nil {
 		inv.Streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "plan_unreadable", Summary: "the run's diff can't be read", Detail: err.Error()}})
 	}
@@ -97,6 +99,22 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		inv.Streams.Notice("This is one stack's part of run %s.", h.Root)
 	}
 	return nil
+}
+
+// noteInterrupted updates the description of an unfinished run whose process has ended.
+func noteInterrupted(ctx context.Context, b *backend, doc *views.RunDetailDocument) {
+	if doc.Result != "" {
+		return
+	}
+
+	dead := findDeadRuns(ctx, b.plane)
+	dead.mark(&doc.RunEntry)
+	for i := range doc.Runs {
+		dead.mark(&doc.Runs[i].RunEntry)
+	}
+	if doc.Standing == standing.Interrupted {
+		doc.Next = "Its process has ended. Run its command again, or recover it with `slipway cancel " + doc.RunID + "`."
+	}
 }
 
 // describeRun reads a run, the runs of its stacks and all their operations.

@@ -5,12 +5,15 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -26,8 +29,11 @@ import (
 // the console's user may review.
 type runApproval struct {
 	// Digest identifies the plan. An approval must include this digest.
-	Digest string   `json:"digest"`
-	Plan   stepPlan `json:"plan"`
+	Digest string `json:"digest"`
+	// Plan is absent if the user may not review the run, or if the run no longer waits.
+	Plan stepPlan `json:"plan,omitzero"`
+	// Actions says which decisions the user can't make now.
+	Actions standing.Actions `json:"actions,omitzero"`
 	// Unreviewed lists the stacks that still need an approval, possibly from another approver.
 	Unreviewed []string `json:"unreviewed,omitempty"`
 	// Stale has a warning for each stack whose state has changed since the plan.
@@ -39,7 +45,16 @@ var errNoApprovals = clientError{http.StatusNotFound, "Only a control plane dema
 // approval returns the plan of a run that is waiting for approval. Each call starts a Step Functions execution, so the page doesn't poll
 // this endpoint.
 func (s *Server) approval(ctx context.Context, r *http.Request) (any, error) {
-	return s.review(ctx, r.PathValue("id"), approval.Decision{})
+	response, err := s.review(ctx, r.PathValue("id"), approval.Decision{})
+	if isNotForReviewer(err) {
+		return runApproval{Actions: standing.Neither(diag.From(err))}, nil
+	}
+	return response, err
+}
+
+// isNotForReviewer reports whether a control plane has responded that the user may not decide a request, or that it is not open.
+func isNotForReviewer(err error) bool {
+	return codes.InError(err, codes.NotAdmitted) || codes.InError(err, "not_awaiting_approval")
 }
 
 // decideRun approves or rejects a run. The control plane refuses an approval whose digest does not match the run's
@@ -68,7 +83,8 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 		return nil, err
 	}
 	warnings, stale := asked.SplitWarnings()
-	out := runApproval{Digest: asked.Digest, Plan: planOf(asked.Plans, warnings...), Stale: stale}
+	warnings = slices.DeleteFunc(warnings, func(d diag.Diagnostic) bool { return d.Code == codes.Frozen }) // Actions names the freeze.
+	out := runApproval{Digest: asked.Digest, Plan: planOf(asked.Plans, warnings...), Stale: stale, Actions: asked.Actions}
 	among := addrs.Of(asked.Stacks...)
 	for _, stack := range asked.Unreviewed() {
 		out.Unreviewed = append(out.Unreviewed, among.Label(stack))

@@ -18,9 +18,11 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
@@ -171,6 +173,8 @@ func statusOf(err error) int {
 		return refused.status
 	case errors.Is(err, runlog.ErrNotFound):
 		return http.StatusNotFound
+	case codes.InError(err, codes.Frozen), codes.InError(err, codes.ApprovalExpired), isNotForReviewer(err):
+		return http.StatusConflict
 	}
 	return http.StatusBadGateway
 }
@@ -178,7 +182,7 @@ func statusOf(err error) int {
 // errorText returns the error's message, followed by the suggested next step if it has one.
 func errorText(err error) string {
 	if list := diag.From(err); len(list) > 0 && list[0].Next != "" {
-		return err.Error() + ". " + list[0].Next
+		return strings.TrimSuffix(err.Error(), ".") + ". " + list[0].Next
 	}
 	return err.Error()
 }

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
@@ -244,7 +245,7 @@ func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 			}
 		}
 		for _, run := range h.needingAttention(r, runs, s.can.Principal, now) {
-			if admitted || approves[ref] && run.Standing == needsApproval {
+			if admitted || approves[ref] && run.Pending != nil {
 				run.Stacks = append(waiting[run.ID].Stacks, ref.Name)
 				run.Accounts = append(waiting[run.ID].Accounts, ref.Account)
 				waiting[run.ID] = run
@@ -254,7 +255,11 @@ func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 	rows = slices.SortedFunc(maps.Values(shown), func(a, b row) int {
 		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Region, b.Region), cmp.Compare(a.Name, b.Name))
 	})
+	for i := range rows {
+		rows[i].Attention = concernsOfStack(rows[i])
+	}
 	for _, run := range waiting {
+		run.Attention = concernOfRun(run)
 		run.Stacks, run.Accounts = collections.SortUnique(run.Stacks), collections.SortUnique(run.Accounts)
 		attention = append(attention, run)
 	}
@@ -272,17 +277,16 @@ func (a *activity) needingAttention(r row, runs *history, viewer string, now tim
 	newest := true
 	for _, h := range slices.Concat(runs.unreached, slices.DeleteFunc(slices.Clone(runs.own), func(h runlog.Header) bool { return h.Status != runlog.StatusNew })) {
 		root := a.root(h)
-		if purposeOf(root) != changing || refusedToAnother(root, viewer) || (root.Result == runlog.ResultPartial && root.Failure.HasCode(codes.Superseded)) {
+		if purposeOf(root) != changing || refusedToAnother(root, viewer) || standing.OfRun(root, false) == standing.Superseded {
 			continue
 		}
 		run := a.headingOf(root)
 		switch {
 		case root.Result == "" && (root.Waiting != nil || h.Waiting != nil && !a.abandoned[root.RunID]):
-			run.describeWait(h)
-			list = append(list, run)
+			list = append(list, headingOfDeployment(root, h, a.abandoned[root.RunID]))
 		case root.Result == "" && holder != "" && holder != root.RunID && !a.abandoned[root.RunID]:
-			run.Standing = queued
-			list = append(list, run)
+			h.Waiting = &runlog.Waiting{For: runlog.ForLock}
+			list = append(list, headingOfDeployment(root, h, false))
 		case newest && root.Result == runlog.ResultFailed && !root.Cancelled() && isOutstanding(run, r, now) && !a.failedInAStack(root):
 			list = append(list, run)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -27,7 +28,9 @@ type approvalPlans struct {
 	Reply    string     `json:"reply"`
 	Plans    []stepPlan `json:"plans"`
 	Reverted []string   `json:"reverted,omitempty"`
-	Message  string     `json:"message,omitempty"`
+	// Actions says which decisions the user can't make now.
+	Actions standing.Actions `json:"actions,omitzero"`
+	Message string           `json:"message,omitempty"`
 }
 
 // stepPlan holds planned changes for the page to show, such as those of one step of a rollout. Unlike spec.Plan, it groups the changes by
@@ -106,7 +109,7 @@ func (s *Server) plans(ctx context.Context, r *http.Request) (any, error) {
 		return nil, fmt.Errorf("reading the plans of rollout %s: %w", r.PathValue("id"), err)
 	}
 	plans := append([]stepPlan{}, collections.Map(request.Plans, ofRollout)...)
-	return approvalPlans{Reply: request.Reply, Plans: plans, Reverted: request.Reverted, Message: request.Message}, nil
+	return approvalPlans{Reply: request.Reply, Plans: plans, Reverted: request.Reverted, Message: request.Message, Actions: request.Actions}, nil
 }
 
 // ofRollout keeps all warnings of a plan, because a rollout gives them its own advice: approving a revert accepts what a deploy refuses.

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -18,6 +19,24 @@ type watchedRollout struct {
 	eventlog.Listed
 	Reverts []revert         `json:"reverts,omitempty"`
 	Events  []eventlog.Event `json:"events"`
+}
+
+// listedRollout is a rollout in the list of rollouts.
+type listedRollout struct {
+	eventlog.Listed
+	Attention *concern `json:"attention,omitempty"`
+}
+
+// rolloutNews is the status of a rollout, with some of its events.
+type rolloutNews struct {
+	watchedRollout
+	Events []rolloutEvent `json:"events"`
+}
+
+// rolloutEvent is an event of a rollout. Standing is set if it reports the failure of a stack, a step or a revert.
+type rolloutEvent struct {
+	eventlog.Event
+	Standing standing.Standing `json:"standing,omitempty"`
 }
 
 // revert is the result of a revert, with what the page says of it.
@@ -45,8 +64,8 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 		w.Reverts = append(w.Reverts, revert{Revert: r, Subject: r.Subject(), Commit: r.Commit})
 	}
 	current := *w
-	current.Expire(s.time())
-	current.RunWait, err = eventlog.Log{Store: s.plane.Log()}.RunWait(ctx, w.Events)
+	err = eventlog.Log{Store: s.plane.Log()}.Observe(ctx, &current.Summary, w.Events, s.time(), s.can.RolloutPaused)
+	current.Listed = eventlog.ListedOf(current.Summary, w.Events)
 	return current, err
 }
 
@@ -55,17 +74,24 @@ func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollouts: %w", err)
 	}
-	list := make([]eventlog.Listed, min(len(ids), rolloutsListed))
+	list := make([]watchedRollout, min(len(ids), rolloutsListed))
 	var reading errgroup.Group
 	reading.SetLimit(8)
 	for i := range list {
-		reading.Go(func() error {
-			w, err := s.readRollout(ctx, ids[i])
-			list[i] = w.Listed
+		reading.Go(func() (err error) {
+			list[i], err = s.readRollout(ctx, ids[i])
 			return err
 		})
 	}
-	return list, reading.Wait()
+	if err := reading.Wait(); err != nil {
+		return nil, err
+	}
+
+	listed := make([]listedRollout, len(list))
+	for i, r := range list {
+		listed[i] = listedRollout{Listed: r.Listed, Attention: concernOfRollout(r, list[:i])}
+	}
+	return listed, nil
 }
 
 // rollout returns the status of a rollout, with the events that the page doesn't have yet.
@@ -74,8 +100,12 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 	if err == nil && len(w.Events) == 0 {
 		return nil, clientError{http.StatusNotFound, "There is no rollout " + w.ID + " here."}
 	}
-	w.Events = w.Events[min(number(r, "events"), len(w.Events)):]
-	return w, err
+
+	news := rolloutNews{watchedRollout: w, Events: []rolloutEvent{}}
+	for _, e := range w.Events[min(number(r, "events"), len(w.Events)):] {
+		news.Events = append(news.Events, rolloutEvent{Event: e, Standing: eventlog.StandingOfEvent(w.Summary, e)})
+	}
+	return news, err
 }
 
 // decide approves or rejects the step of a rollout that the page displayed for approval. If the rollout has since asked for another

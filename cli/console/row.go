@@ -26,6 +26,8 @@ type row struct {
 	Modified int64  `json:"modified,omitempty"`
 	Drift    *drift `json:"drift,omitempty"`
 	Lock     *lock  `json:"lock,omitempty"`
+	// Attention is set only in the list of stacks.
+	Attention []concern `json:"attention,omitempty"`
 	// Has is the source of the last successful deploy, and Mark says why the stack may run something else.
 	Has  *deployed.Source `json:"has,omitempty"`
 	Mark deployed.Mark    `json:"mark,omitempty"`

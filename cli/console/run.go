@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
@@ -160,6 +161,10 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 	for _, run := range w.Runs {
 		if run.Status != "" {
 			h := headingOf(run, w.root)
+			if run.RunID == run.Root {
+				headers := collections.Map(w.Runs, func(r *timeline.Run) runlog.Header { return r.Header })
+				h = headingOfDeployment(run.Header, timeline.WaitingRun(run.Header, headers), run.Abandoned)
+			}
 			h.describeStacks(requested(run.Header))
 			if names.SeveralAccounts() {
 				h.Label = names.Label(run.Stack)

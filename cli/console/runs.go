@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
@@ -28,11 +29,11 @@ const (
 // heading is the summary of a run in the form that is sent to the web page. It is derived from the stored runlog.Header. Times are in Unix
 // milliseconds.
 type heading struct {
-	ID       string         `json:"id"`
-	Parent   string         `json:"parent,omitempty"`
-	Command  runlog.Command `json:"command"`
-	Standing string         `json:"standing"`
-	Stack    addrs.StackRef `json:"stack"`
+	ID       string            `json:"id"`
+	Parent   string            `json:"parent,omitempty"`
+	Command  runlog.Command    `json:"command"`
+	Standing standing.Standing `json:"standing"`
+	Stack    addrs.StackRef    `json:"stack"`
 	// Label is the stack's name together with its account. It is set if the displayed runs span several accounts.
 	Label   string          `json:"label,omitempty"`
 	Owner   string          `json:"owner"`
@@ -63,8 +64,10 @@ type heading struct {
 	Revert string `json:"revert,omitempty"`
 	// Archive is the key and the version of the upload to an inbox that has started the run.
 	Archive string `json:"archive,omitempty"`
-	// Until is when the run's approval request expires.
-	Until int64 `json:"until,omitempty"`
+	// Pending is the approval that the run waits for. Once a deployment has begun, it is that of one of its stacks.
+	Pending *standing.Pending `json:"pending,omitempty"`
+	// Attention is set only in the list of the runs that need it.
+	Attention *concern `json:"attention,omitempty"`
 	// Place is the run's position in the control plane's queue.
 	Place int `json:"place,omitempty"`
 	// WaitReason says why the run is waiting: for a lock, or for an earlier run.
@@ -86,12 +89,6 @@ type review struct {
 }
 
 func reviewOf(r runlog.Review) review { return review{Review: r, Reviewer: audit.Reviewer(r)} }
-
-// The page shows one of these statuses for a run that has not begun. It can also show WAITING, which is not defined here.
-const (
-	needsApproval = "NEEDS APPROVAL"
-	queued        = "QUEUED"
-)
 
 // purpose says what a run is for, such as a plan or a dry run. The page shows it as a label. It is empty for a run that changes stacks.
 type purpose string
@@ -127,7 +124,7 @@ func purposeOf(h runlog.Header) purpose {
 func headingOf(h *timeline.Run, root runlog.Header) heading {
 	out := heading{
 		ID: h.RunID, Parent: h.Parent, Command: runlog.Command(audit.CommandName(h.Command, root.Audit)),
-		Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
+		Standing: standing.OfRun(h.Header, h.Abandoned), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
 		Start: millis(h.CreatedAt), Opened: millis(h.StartedAt), End: millis(h.FinishedAt), Counts: h.Counts, Failure: h.Failure,
 	}
 	if a := root.Audit; a != nil {
@@ -146,28 +143,35 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 			out.Owner = a.Name + " as " + h.Owner
 		}
 	}
-	out.describeWait(h.Header)
+	switch w := h.Waiting; {
+	case out.Standing == standing.NeedsApproval:
+		out.Pending = standing.PendingOf(h.Header)
+	case w != nil && out.Standing.Is(standing.Queued, standing.Waiting):
+		out.Place = w.Place
+		out.WaitReason = w.Reason
+		out.WaitsFor = w.Run
+	}
 	return out
 }
 
-// describeWait fills in the fields of h that say why the run is waiting. It does nothing if the run is not waiting. The argument is the
-// run's stored summary. For a deployment of several stacks, it is the summary of one stack's run.
-func (h *heading) describeWait(of runlog.Header) {
-	w := of.Waiting
-	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {
-		return
+// headingOfDeployment returns the summary of a deployment, which waits for whatever waiter does. That is the deployment itself, or the
+// run of one of its stacks.
+func headingOfDeployment(root, waiter runlog.Header, abandoned bool) heading {
+	root.Waiting = cmp.Or(waiter.Waiting, root.Waiting)
+	out := headingOf(&timeline.Run{Header: root, Abandoned: abandoned}, root)
+	if out.Pending != nil && waiter.Waiting != nil {
+		out.Pending.Run = waiter.RunID
 	}
-	h.Standing = queued
-	switch w.Kind() {
-	case runlog.ForApproval:
-		h.Standing = needsApproval
-		h.Until = millis(w.ApprovalUntil)
-	case runlog.ForQueue:
-		h.Place = w.Place
-	default:
-		h.WaitReason = w.Reason
-		h.WaitsFor = w.Run
+	return out
+}
+
+// abandonedAmong returns the IDs of the runs whose process has ended. It asks only if one of the given runs is unfinished.
+func (s *Server) abandonedAmong(ctx context.Context, headers []runlog.Header) map[string]bool {
+	if s.can.Dead == nil || !slices.ContainsFunc(headers, func(h runlog.Header) bool { return h.Result == "" }) {
+		return nil
 	}
+	dead, _ := s.can.Dead(ctx) // A run that can't be checked is listed as it is stored.
+	return collections.Set(collections.Map(dead, func(h runlog.Header) string { return h.RunID }))
 }
 
 func millis(t time.Time) int64 { return max(0, t.UnixMilli()) }
@@ -248,10 +252,10 @@ func (s *Server) listRuns(ctx context.Context, r *http.Request) (any, error) {
 	}
 
 	rows := slices.DeleteFunc(slices.Clone(headers), func(h runlog.Header) bool { return !hasRow(h) })
+	abandoned := s.abandonedAmong(ctx, rows)
 	list := []heading{}
 	for _, h := range rows[:min(len(rows), limit)] {
-		entry := headingOf(&timeline.Run{Header: h}, h)
-		entry.describeWait(timeline.WaitingRun(h, headers))
+		entry := headingOfDeployment(h, timeline.WaitingRun(h, headers), abandoned[h.RunID])
 		entry.describeStacks(stacks[h.RunID])
 		list = append(list, entry)
 	}

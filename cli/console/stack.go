@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/consolelink"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -171,7 +172,7 @@ func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 			start, _ := time.Parse(time.RFC3339, past.StartedAt) // an invalid timestamp parses as the zero time
 			end, _ := time.Parse(time.RFC3339, past.FinishedAt)
 			out.History = append(out.History, pastRun{heading: heading{
-				ID: past.RunID, Command: runlog.Command(past.Command), Standing: past.Result, Stack: ref, Start: millis(start), End: millis(end), Absent: true,
+				ID: past.RunID, Command: runlog.Command(past.Command), Standing: standing.OfEnded(runlog.Result(past.Result), nil), Stack: ref, Start: millis(start), End: millis(end), Absent: true,
 			}})
 		}
 	}

@@ -267,6 +267,14 @@ func TestADetachedDeployWhoseProcessDiesIsRecovered(t *testing.T) {
 		}
 	}
 
+	for _, reads := range [][]string{{"runs", "list", "--status", "interrupted"}, {"runs", "show", id}} {
+		reading := p.Begin(reads...)
+		reading.End(command.ExitDone)
+		if text := reading.Stdout(); !strings.Contains(text, "INTERRUPTED") {
+			t.Errorf("%s prints:\n%s", reads, text)
+		}
+	}
+
 	planning := p.Begin("rollback", "line", "--dry-run")
 	planning.End(command.ExitFailed)
 	_, advised, found := strings.Cut(planning.Stderr(), "Run `slipway rollback ")

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -362,7 +363,7 @@ func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 }
 
 func (p *progress) finished(e runlog.Event) line {
-	l := line{at: e.Time, tone: toneGood, verb: runlog.Ending(e.Result, e.Failure), name: "stack " + p.stackName(e), endsStack: true}
+	l := line{at: e.Time, tone: toneGood, verb: string(standing.OfEnded(e.Result, e.Failure)), name: "stack " + p.stackName(e), endsStack: true}
 	switch e.Result {
 	case runlog.ResultFailed:
 		l.tone = toneBad

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -298,10 +299,20 @@ func rolledBackStacks(list []Outcome) string {
 
 // endingWord returns the coloured word for a run's result.
 func endingWord(p palette, h runlog.Header) string {
-	if word := runlog.Ending(h.Result, h.Failure); word != string(h.Result) {
-		return p.yellow(word)
+	return paintEnding(p, standing.OfRun(h, false), h.Result)
+}
+
+// paintEnding colours the standing of a run that has ended with a result.
+func paintEnding(p palette, ending standing.Standing, result runlog.Result) string {
+	switch {
+	case result == "" || string(ending) == string(result):
+		return resultWord(p, result)
+	case ending == standing.Refused:
+		return p.red(string(ending))
+	case result == runlog.ResultSucceeded:
+		return p.green(string(ending))
 	}
-	return resultWord(p, h.Result)
+	return p.yellow(string(ending))
 }
 
 func resultWord(p palette, r runlog.Result) string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -31,6 +32,8 @@ type RunEntry struct {
 	Accounts []string      `json:"accounts,omitempty"`
 	Region   string        `json:"region,omitempty"`
 	Status   runlog.Status `json:"status"`
+	// Standing is the status that people see. Unlike status and result, it says why the run has ended, or what it waits for.
+	Standing standing.Standing `json:"standing"`
 	// Result is empty while the run is in progress.
 	Result     runlog.Result  `json:"result,omitempty"`
 	CreatedAt  time.Time      `json:"createdAt"`
@@ -48,6 +51,9 @@ type RunEntry struct {
 	Audit *runlog.Audit `json:"audit,omitempty"`
 	// Resources is set by `slipway runs list RESOURCE`. It says what the run has done to the resources that the address names.
 	Resources []runchanges.Resource `json:"resources,omitempty"`
+
+	// RequestedAt is set for the run of a stack, which is created later than its deployment was requested.
+	RequestedAt time.Time `json:"requestedAt,omitzero"`
 
 	stacks []addrs.StackRef
 }
@@ -82,15 +88,19 @@ func (e RunEntry) commandName() string {
 	return name
 }
 
-// refused reports whether a freeze or an admission rule has refused the run.
-func (e RunEntry) refused() bool {
-	failure := e.ended().Failure
-	return failure.HasCode(codes.Frozen) || failure.HasCode(codes.NotAdmitted)
+// NoteInterrupted updates the standing of a run whose process has ended.
+func (e *RunEntry) NoteInterrupted() {
+	if e.Result == "" {
+		e.Standing = standing.Of(standing.Facts{Dead: true})
+	}
 }
 
-// ended converts the entry back to a run header, for functions that take one. Only the result and the failure are filled in.
-func (e RunEntry) ended() runlog.Header {
-	return runlog.Header{Result: e.Result, Failure: (*runlog.Failure)(e.Error)}
+// requested says when the run was requested. A rollout requests its run after the approvals that it has asked for itself.
+func (e RunEntry) requested() string {
+	if e.Audit != nil && e.Audit.Rollout != "" {
+		return "requested by its rollout " + formatTime(cmp.Or(e.RequestedAt, e.CreatedAt))
+	}
+	return "requested " + formatTime(cmp.Or(e.RequestedAt, e.CreatedAt))
 }
 
 // NewRunEntry converts a run's stored summary (its header) to an entry of `slipway runs list`.
@@ -98,7 +108,7 @@ func NewRunEntry(h runlog.Header) RunEntry {
 	e := RunEntry{
 		RunID: h.RunID, Command: h.Command, Stacks: []string{}, Region: h.Stack.Region, Status: h.Status, Result: h.Result,
 		CreatedAt: h.CreatedAt, StartedAt: h.StartedAt, FinishedAt: h.FinishedAt, Counts: h.Counts, Cancelled: h.Cancelled(),
-		Waiting: h.Waiting, Audit: h.Audit,
+		Waiting: h.Waiting, Audit: h.Audit, Standing: standing.OfRun(h, false),
 	}
 	if h.Result != "" && h.Result != runlog.ResultSucceeded {
 		e.Error = failureOf(h)
@@ -228,56 +238,30 @@ func RunSummary(h runlog.Header) string {
 	if h.Stack.Name != "" {
 		text += " of " + Clean(h.Stack.Name)
 	}
-	return text + ", " + strings.ToLower(stateOf(NewRunEntry(h)))
+	return text + ", " + strings.ToLower(NewRunEntry(h).statusText())
 }
 
-// dryRunState replaces SUCCEEDED for a run that only showed its changes.
-const dryRunState = "DRY RUN"
-
-// refusedState replaces FAILED for a run that the admission policy has refused.
-const refusedState = "REFUSED"
-
-// stateOf returns a finished run's result, or an unfinished run's status.
-func stateOf(e RunEntry) string {
-	switch e.Status {
-	case runlog.StatusClosed:
-		if audit.IsDryRun(e.Audit) && e.Result == runlog.ResultSucceeded {
-			return dryRunState
-		}
-		if e.refused() {
-			return refusedState
-		}
-		return runlog.Ending(e.Result, e.ended().Failure)
-	case runlog.StatusNew:
-		return cmp.Or(waitingState(e.Waiting), "WAITING")
-	case runlog.StatusSettling:
-		return "SETTLING"
-	default:
-		return cmp.Or(waitingState(e.Waiting), "RUNNING")
-	}
-}
-
-// waitingState says what a run waits for. It is empty if w is nil.
-func waitingState(w *runlog.Waiting) string {
-	switch w.Kind() {
-	case runlog.ForApproval:
-		return "NEEDS APPROVAL"
-	case runlog.ForQueue:
-		return fmt.Sprintf("QUEUED (%d)", w.Place)
-	case runlog.ForRun:
-		return "WAITING FOR " + Clean(w.Run)
-	case runlog.ForLock:
+// statusText returns a run's standing, with the details of a wait. A dry run that has succeeded is named as such.
+func (e RunEntry) statusText() string {
+	switch {
+	case e.Standing == standing.Succeeded && audit.IsDryRun(e.Audit):
+		return "DRY RUN"
+	case e.Standing == standing.Queued:
+		return fmt.Sprintf("%s (%d)", e.Standing, e.Waiting.Place)
+	case e.Standing == standing.Waiting && e.Waiting.Kind() == runlog.ForRun:
+		return "WAITING FOR " + Clean(e.Waiting.Run)
+	case e.Standing == standing.Waiting && e.Waiting.Kind() == runlog.ForLock:
 		return "WAITING FOR LOCK"
 	}
-	return ""
+	return string(e.Standing)
 }
 
 // RunDetail prints one run with its stacks, their operations and its diff. For a stack that has succeeded, the diff replaces the operations
 // unless Verbose is set.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
-	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.commandName(),
-		formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
+	s.Out.printWrapped(fmt.Sprintf("%s  %s, %s: %s", p.bold("Run "+Clean(d.RunID)), d.commandName(),
+		d.requested(), s.state(d.RunEntry)), 2)
 	printAudit(s.Out, d.Command, d.Audit)
 	s.Names.AddPlans(d.Plan)
 	s.cause(d.RunEntry, "")
@@ -286,7 +270,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		if r.RunID != d.RunID {
 			where := among.Environment(addrs.StackRef{Account: r.Account, Region: r.Region})
 			title := p.bold("Stack " + Clean(strings.Join(collections.Map(r.Stacks, s.Names.Title), ", ")))
-			s.Out.printWrapped(fmt.Sprintf("\n%s (%s)  %s: %s", title, Clean(where), s.state(r.RunEntry), CountsLine(r.Counts)), tailIndent)
+			s.Out.printWrapped(texts.JoinNonEmpty(": ", fmt.Sprintf("\n%s (%s)  %s", title, Clean(where), s.state(r.RunEntry)), countsOf(r.Result, r.Counts)), tailIndent)
 			_, _ = fmt.Fprintf(s.Out, "  %s\n", p.dim("run "+Clean(r.RunID)))
 			s.cause(r.RunEntry, "  ")
 		}
@@ -339,13 +323,10 @@ func (s *Streams) operations(stack string, list []OperationDocument, withPropert
 }
 
 func (s *Streams) state(e RunEntry) string {
-	if stateOf(e) == refusedState {
-		return s.Out.palette().red(refusedState)
+	if text := e.statusText(); e.Result == "" || text != string(e.Standing) {
+		return s.Out.palette().cyan(text)
 	}
-	if e.Status == runlog.StatusClosed && stateOf(e) != dryRunState {
-		return endingWord(s.Out.palette(), e.ended())
-	}
-	return s.Out.palette().cyan(stateOf(e))
+	return paintEnding(s.Out.palette(), e.Standing, e.Result)
 }
 
 // cause prints why a run has failed.

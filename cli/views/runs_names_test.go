@@ -19,10 +19,10 @@ func TestAListCallsEachRunWhatItIs(t *testing.T) {
 		{"drift", "SUCCEEDED", "2 drifted"}:   {Command: tasks.Drift, Counts: runlog.Counts{Drifted: 2}},
 		{"drift", "SUCCEEDED", ""}:            {Command: tasks.Drift},
 		{"review", "SUCCEEDED", ""}:           {Command: tasks.Approve},
-		{"deploy", "REFUSED", "no changes"}:   {Command: runlog.CommandDeploy, Failure: &runlog.Failure{Code: codes.Frozen, Summary: "frozen"}},
-		{"destroy", "REFUSED", "no changes"}:  {Command: runlog.CommandDestroy, Failure: &runlog.Failure{Code: codes.NotAdmitted, Summary: "no"}},
+		{"deploy", "REFUSED", ""}:             {Command: runlog.CommandDeploy, Failure: &runlog.Failure{Code: codes.Frozen, Summary: "frozen"}},
+		{"destroy", "REFUSED", ""}:            {Command: runlog.CommandDestroy, Failure: &runlog.Failure{Code: codes.NotAdmitted, Summary: "no"}},
 		{"revert", "SUCCEEDED", "no changes"}: {Command: runlog.CommandDeploy, Audit: &runlog.Audit{Revert: &runlog.Revert{Version: "1"}}},
-		{"deploy", "REJECTED", "no changes"}:  {Command: runlog.CommandDeploy, Failure: &runlog.Failure{Code: codes.Rejected, Summary: "rejected"}},
+		{"deploy", "REJECTED", ""}:            {Command: runlog.CommandDeploy, Failure: &runlog.Failure{Code: codes.Rejected, Summary: "rejected"}},
 	} {
 		h.Status = runlog.StatusClosed
 		h.Result = runlog.ResultSucceeded

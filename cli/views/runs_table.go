@@ -50,8 +50,8 @@ func runRows(list []RunEntry) (rows []runRow) {
 	severalRegions := len(regionsOf(stacks)) > 1
 	for _, e := range list {
 		row := runRow{
-			run: Clean(e.RunID), command: Clean(e.commandName()), stacks: Clean(e.labels(among)), requested: formatTime(e.CreatedAt),
-			by: Clean(requester(e.Audit)), state: stateOf(e), changes: Clean(changesOf(e)),
+			run: Clean(e.RunID), command: Clean(e.commandName()), stacks: Clean(e.labels(among)), requested: formatTime(cmp.Or(e.RequestedAt, e.CreatedAt)),
+			by: Clean(requester(e.Audit)), state: e.statusText(), changes: Clean(changesOf(e)),
 		}
 		if severalRegions {
 			row.region = Clean(strings.Join(regionsOf(e.stacks), ", "))
@@ -92,5 +92,14 @@ func changesOf(e RunEntry) string {
 	if len(parts) > 0 || notCounted || (audit.IsDryRun(e.Audit) && e.Counts.Drifted == 0) {
 		return strings.Join(parts, "; ")
 	}
-	return CountsLine(e.Counts)
+	return countsOf(e.Result, e.Counts)
+}
+
+// countsOf returns the counts of a run. It is "" for a run that has ended early without any, because "no changes" would say that its stacks
+// were up to date.
+func countsOf(result runlog.Result, counts runlog.Counts) string {
+	if counts == (runlog.Counts{}) && (result == runlog.ResultFailed || result == runlog.ResultPartial) {
+		return ""
+	}
+	return CountsLine(counts)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
@@ -184,7 +185,7 @@ func (s *Streams) SandboxTable(list []SandboxEntry) {
 // RunHeading prints a heading with a run's ID, command, stack and result. It shows the stack's account if the header has one.
 func (s *Streams) RunHeading(h runlog.Header) {
 	p := s.Out.palette()
-	result := "still " + string(h.Status)
+	result := "still " + string(standing.OfRun(h, false))
 	if h.Status == runlog.StatusClosed {
 		result = endingWord(p, h)
 	}

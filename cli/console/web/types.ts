@@ -43,12 +43,42 @@ export interface Heading {
   message?: string;
   archive?: string;
   revert?: string;
-  until?: number;
+  pending?: Pending;
+  attention?: Concern;
   place?: number;
   waitReason?: string;
   waitsFor?: string;
   absent?: boolean;
   direct?: boolean;
+}
+
+export interface Pending {
+  runId?: string;
+  rolloutId?: string;
+  environment?: string;
+  reason?: string;
+  until?: string;
+}
+
+export interface Obstacle {
+  summary: string;
+  detail?: string;
+  next?: string;
+}
+
+export interface Actions {
+  cannotApprove?: Obstacle;
+  cannotReject?: Obstacle;
+}
+
+export interface Concern {
+  status: string;
+  rank: number;
+  text?: string;
+  time?: number;
+  run?: string;
+  tab?: string;
+  group?: { account?: string; from: number; text?: string };
 }
 
 export interface Op {
@@ -196,6 +226,7 @@ export interface StoryEvent {
   by?: string;
   versionId?: string;
   steps?: StepData[];
+  standing?: string;
 }
 
 export interface Rollout {
@@ -206,7 +237,10 @@ export interface Rollout {
   stacks?: string[];
   commit?: string;
   subject?: string;
-  status: string;
+  standing: string;
+  pending?: Pending;
+  attention?: Concern;
+  paused?: boolean;
   startedAt: string;
   finishedAt?: string;
   stage?: StepData;
@@ -225,6 +259,7 @@ export interface ApprovalPlans {
   plans: StepPlan[];
   message?: string;
   reverted?: string[];
+  actions?: Actions;
 }
 
 export interface StepPlan {
@@ -366,6 +401,7 @@ export interface Row extends StackRef {
   modified?: number;
   drift?: Drift;
   lock?: Lock;
+  attention?: Concern[];
   has?: { commit?: string; subject?: string; run: string; rollout?: string; version?: string };
   mark?: string;
 }
@@ -445,7 +481,8 @@ export interface StackTab {
 
 export interface RunApproval {
   digest: string;
-  plan: StepPlan;
+  plan?: StepPlan;
+  actions?: Actions;
   unreviewed?: string[];
   stale?: { summary: string; detail: string; next: string }[];
 }

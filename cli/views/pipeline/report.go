@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -197,7 +198,7 @@ func (r run) began() time.Time { return cmp.Or(r.StartedAt, r.CreatedAt) }
 // resultText describes the run's result and the cause of any failure.
 func (r run) resultText() string {
 	f := cmp.Or(r.Failure, &runlog.Failure{})
-	return views.Clean(texts.JoinNonEmpty(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
+	return views.Clean(texts.JoinNonEmpty(": ", string(standing.OfRun(r.Header, false)), f.Summary, f.Detail))
 }
 
 // waitAdvice says how to wait for the run's unstable resources. It is empty for a rollback, which has no such flag.

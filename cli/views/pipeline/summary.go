@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
@@ -66,7 +67,7 @@ func (r *Report) markdown(room int, as style) string {
 	}
 	for _, o := range r.Stacks {
 		h := o.Header
-		stacks = append(stacks, row(stackCell(h.Stack), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.OutcomeLine(h)))
+		stacks = append(stacks, row(stackCell(h.Stack), code(h.Stack.Region), string(standing.OfRun(h, false)), views.OutcomeLine(h)))
 		if as.hidesValues() && r.Preview == "" {
 			continue
 		}

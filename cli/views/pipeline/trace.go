@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -113,7 +114,7 @@ func (r *Report) Trace(of Tracing) []byte {
 func (r run) span() span {
 	s := span{
 		SpanID: spanID(r.RunID), Parent: spanID(cmp.Or(r.Parent, r.Root)), Name: r.name(), Start: r.began().UnixNano(), End: r.FinishedAt.UnixNano(),
-		Attributes: attributes("slipway.run.id", r.RunID, "slipway.result", runlog.Ending(r.Result, r.Failure), "slipway.stack", r.Stack.Name,
+		Attributes: attributes("slipway.run.id", r.RunID, "slipway.result", string(standing.OfRun(r.Header, false)), "slipway.stack", r.Stack.Name,
 			"cloud.account.id", r.Stack.Account, "cloud.region", r.Stack.Region),
 	}
 	if r.Result != runlog.ResultSucceeded && !r.Failure.NotBegun() {

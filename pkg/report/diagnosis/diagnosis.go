@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -25,7 +26,7 @@ import (
 type Report struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
-	// Status is the result of the run, or its current status if it has not ended.
+	// Status is the status that `slipway runs list` shows.
 	Status string `json:"standing"`
 	// Causes begins with the root cause, which is the earliest. It is empty if nothing went wrong.
 	Causes []Cause `json:"causes"`
@@ -107,7 +108,7 @@ type Reader struct {
 func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 	top := c.Runs[0]
 	rd.stacks = *c.Stacks()
-	report := Report{RunID: top.RunID, Command: top.Command, Status: top.DisplayStatus(), Causes: []Cause{}}
+	report := Report{RunID: top.RunID, Command: top.Command, Status: string(standing.OfRun(top.Header, top.Abandoned)), Causes: []Cause{}}
 	// Each nested stack is deployed by a child run. If it fails, its parent stack fails too, but only the nested stack's failure should be
 	// reported as a cause. The loop therefore visits child runs first. explained has the IDs of the runs for which a cause has been found.
 	explained := map[string]bool{}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -28,10 +29,8 @@ func StatusAfter(h runlog.Header, abandoned bool) string {
 	switch {
 	case h.Result == runlog.ResultSucceeded:
 		return cmp.Or(done[h.Command], "deployed")
-	case h.Result != "":
-		return strings.ToLower(runlog.Ending(h.Result, h.Failure))
-	case abandoned:
-		return Interrupted
+	case h.Result != "" || abandoned:
+		return strings.ToLower(string(standing.OfRun(h, abandoned)))
 	}
 	return doing[h.Command]
 }

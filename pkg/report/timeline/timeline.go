@@ -253,18 +253,3 @@ func (c *Timeline) conclude(r *Run, at time.Time) {
 func (c *Timeline) Finished() bool {
 	return !slices.ContainsFunc(c.Runs, func(r *Run) bool { return !r.closed })
 }
-
-// DisplayStatus returns one word for the run: its result, or its current status if it has not ended.
-func (r *Run) DisplayStatus() string {
-	switch {
-	case r.Result != "":
-		return runlog.Ending(r.Result, r.Failure)
-	case r.Abandoned:
-		return "INTERRUPTED"
-	case r.Status == runlog.StatusNew:
-		return "WAITING"
-	case r.Status == runlog.StatusSettling:
-		return "SETTLING"
-	}
-	return "RUNNING"
-}

@@ -1,123 +1,50 @@
-// What needs attention: approvals first, then failures, queued runs and drift.
-/** @import { Heading, Rollout, Row } from "../types.ts" */
+// What needs attention. The server chooses and ranks the concerns of stacks, runs and rollouts.
+/** @import { Concern, Heading, Rollout, Row } from "../types.ts" */
 import { useState } from "preact/hooks";
 import { ask, listsAreSlower, useWatch } from "./api.js";
-import { callerOf, runTitle, stackHref, when } from "./cells.js";
+import { runTitle, stackHref, when } from "./cells.js";
 import { badge, html, joined, moment, plural, withCode } from "./parts.js";
 import { href, place } from "./place.js";
 import { requesterOf } from "./requester.js";
 import { grouped } from "./schedule.js";
 
-/** @typedef {{ status: string, link: string, title: string, where?: string, text?: string, time?: number | string }} Item */
+/** @typedef {Concern & { link: string, title: string, where?: string }} Item */
 
 /** How many items are shown until the user asks for all. */
 const shownAtFirst = 6;
-const order = [
-  "needs approval",
-  "expired",
-  "damaged",
-  "unreadable",
-  "unchecked",
-  "interrupted",
-  "failed",
-  "partial",
-  "cancelled",
-  "rejected",
-  "locked",
-  "queued",
-  "drifted",
-];
 
-/** @param {Heading} run @returns {Item} */
+/** @param {Heading} run @returns {Item[]} */
 function ofRun(run) {
+  const { attention, pending } = run;
+  if (!attention) return [];
   const by = `Requested by ${requesterOf(run)}.${run.revert ? ` This is a revert ${run.revert}.` : ""}`;
-  const waits = run.until
-    ? `It expires ${moment(run.until)}.`
-    : run.place
-      ? `It is number ${run.place} in the queue.`
-      : run.waitReason
-        ? `It waits: ${run.waitReason}.`
-        : "It waits for a lock.";
-  return {
-    status: run.standing.toLowerCase(),
-    link: href({ run: run.id }),
-    title: runTitle(run.command, run.stacks ?? []),
-    where: run.accounts?.join(", "),
-    text: run.failure?.summary ?? `${by} ${waits}`,
-    time: run.start,
-  };
+  const text = run.failure ? attention.text : joined(" ", by, attention.text, pending?.until && `It expires ${moment(pending.until)}.`);
+  const title = runTitle(run.command, run.stacks ?? []);
+  return [{ ...attention, text, title, link: href({ run: run.id }), where: run.accounts?.join(", ") }];
 }
 
-/** Rollouts that share a stack are of one app. Older rollouts name only their flow. @param {Rollout} a @param {Rollout} b */
-const sameApp = (a, b) => (a.stacks?.length && b.stacks?.length ? a.stacks.some((stack) => b.stacks?.includes(stack)) : a.flow === b.flow);
+/** @param {Rollout} r @returns {Item[]} */
+const ofRollout = ({ attention, id, flow, stacks }) =>
+  attention ? [{ ...attention, link: href({ rollout: id }), title: `rollout ${flow}`, where: stacks?.join(", ") }] : [];
 
-/** A failed rollout needs attention until its app has a newer one. @param {Rollout[]} rollouts newest first @returns {Item[]} */
-function ofRollouts(rollouts) {
-  return rollouts.flatMap((r) => {
-    const latest = rollouts.find((other) => sameApp(other, r)) === r;
-    if (!r.approval && !(latest && r.status === "FAILED")) return [];
-    const status = r.status === "WAITING" ? "needs approval" : r.status.toLowerCase();
-    return {
-      status,
-      link: href({ rollout: r.id }),
-      title: `rollout ${r.flow}`,
-      where: r.stacks?.join(", "),
-      text: r.approval?.reason ?? r.failure?.error,
-      time: r.startedAt,
-    };
-  });
-}
+/** @param {Row} r @returns {Item[]} */
+const ofStack = (r) =>
+  (r.attention ?? []).map((c) => ({
+    ...c,
+    link: c.run ? href({ run: c.run }) : stackHref(r, c.tab),
+    title: r.name,
+    where: `${r.account} · ${r.region}`,
+  }));
 
-/** @param {Row} r @param {string} status @param {string} [text] @param {number} [time] @returns {Item} */
-const ofStack = (r, status, text, time) => ({ status, link: stackHref(r), title: r.name, where: `${r.account} · ${r.region}`, text, time });
-
-/** An account that can't be reached has the same error for all its stacks, and gets one item. @param {Row[]} stacks @returns {Item[]} */
-function ofProblems(stacks) {
-  const unreadable = stacks.filter((r) => r.problem);
-  const unchecked = stacks.filter((r) => r.drift?.status === "unknown");
-  /** @param {Row[]} rows @param {(r: Row) => Item} item */
-  const perAccount = (rows, item) =>
-    [...grouped(rows, (r) => `${r.account} ${r.status === "damaged" ? `${r.region} ${r.name}` : ""}`).values()].map((same) => {
-      const { account } = same[0];
-      return same.length > 1
-        ? { ...item(same[0]), link: href({ account }), title: plural(same.length, "stack"), where: account }
-        : item(same[0]);
-    });
-  return [
-    ...perAccount(unreadable, (r) => ofStack(r, r.status, r.problem)),
-    ...perAccount(unchecked, (r) => ofStack(r, "unchecked", r.drift?.problem, r.drift?.at)),
-  ];
-}
-
-/** @param {Row[]} stacks @returns {Item[]} */
-function ofStacks(stacks) {
-  const failed = stacks.filter((r) => ["failed", "partial", "cancelled", "interrupted"].includes(r.status));
-  const locked = stacks.filter((r) => r.lock?.expired);
-  const drifted = stacks.filter((r) => r.drift?.count);
+/** The page joins the stacks of a group, because its filters change how many there are. @param {Item[]} items @returns {Item[]} */
+function inGroups(items) {
   const { account, region } = place.value;
-  /** @param {Row} r */
-  const why = (r) =>
-    r.last?.failure?.summary ?? (r.status === "interrupted" ? "No process executes its run." : "Its last deploy did not finish.");
-  /** @param {Row} r */
-  const drift = (r) => ({
-    ...ofStack(r, "drifted", `${plural(r.drift?.count ?? 0, "resource")} changed outside Slipway.`, r.drift?.at),
-    link: stackHref(r, "Drift"),
+  return [...grouped(items, (item) => `${item.status} ${item.group?.account}`).values()].flatMap((same) => {
+    const { group, status, text } = same[0];
+    if (!group || same.length < group.from) return same;
+    const link = href(group.account ? { account: group.account } : { account, region, status });
+    return { ...same[0], link, title: plural(same.length, "stack"), where: group.account, text: group.text ?? text };
   });
-  const allDrift = {
-    status: "drifted",
-    link: href({ account, region, status: "drifted" }),
-    title: plural(drifted.length, "stack"),
-    text: "Resources changed outside Slipway.",
-  };
-  return [
-    ...ofProblems(stacks),
-    ...failed.map((r) => ({
-      ...ofStack(r, r.status, why(r), r.last?.end ?? r.last?.start ?? r.modified),
-      ...(r.last && { link: href({ run: r.last.id }) }),
-    })),
-    ...locked.map((r) => ofStack(r, "locked", `The lock of ${callerOf(r.lock ?? { owner: "" })} has expired.`, r.lock?.since)),
-    ...(drifted.length > 2 ? [allDrift] : drifted.map(drift)),
-  ];
 }
 
 /** @param {Item} item */
@@ -130,9 +57,8 @@ export function Attention({ stacks, runs }) {
   const [all, setAll] = useState(false);
   /** @type {import("./api.js").Known<Rollout[]>} */
   const rollouts = useWatch(async () => ({ value: await ask("rollouts") }), 2 * listsAreSlower, []);
-  const items = [...runs.map(ofRun), ...ofRollouts(rollouts.value ?? []), ...ofStacks(stacks)];
-  const newest = (/** @type {Item} */ item) => new Date(item.time ?? 0).getTime();
-  items.sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status) || newest(b) - newest(a));
+  const items = [...runs.flatMap(ofRun), ...(rollouts.value ?? []).flatMap(ofRollout), ...inGroups(stacks.flatMap(ofStack))];
+  items.sort((a, b) => a.rank - b.rank || (b.time ?? 0) - (a.time ?? 0));
   if (!items.length && !rollouts.problem) return null;
   const counts = [...grouped(items, (item) => item.status)].map(([status, same]) => `${same.length} ${status}`);
   return html`<section class="card attention" aria-label="Needs attention">

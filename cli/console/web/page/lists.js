@@ -50,7 +50,7 @@ function rolloutRow(r) {
   const link = html`<a class="name" title=${r.flow} href=${href({ rollout: r.id })}>${r.flow}</a><small>${r.id}</small>`;
   return [
     r.id,
-    badge(r.status),
+    badge(r.standing),
     link,
     html`${name(r.stacks?.join(", "))}<small>${commit(r)}</small>`,
     prose(r.approval?.reason ?? withCode(r.failure?.error) ?? r.stage?.stage_name),
@@ -66,7 +66,7 @@ export function RolloutList() {
   const rollouts = known.value?.[0];
   const matches = searched();
   const rows = rollouts
-    ?.filter((r) => matches(r.id, r.flow, r.status, r.caller, r.requester, r.commit, ...textsOf(rolloutRow(r))))
+    ?.filter((r) => matches(r.id, r.flow, r.standing, r.caller, r.requester, r.commit, ...textsOf(rolloutRow(r))))
     .map(rolloutRow);
   const none = rollouts?.length ? "No rollout matches." : "No rollout yet: slipway rollout run starts one.";
   const progress = known.value ? JSON.stringify(known.value) : known.problem;

@@ -24,6 +24,8 @@ const tones = {
   cancelled: "warn",
   rejected: "warn",
   expired: "bad",
+  paused: "warn",
+  refused: "bad",
   deployed: "good",
   incomplete: "warn",
   "changed since": "warn",
@@ -107,6 +109,9 @@ export function actionLabel(action) {
 
 /** @param {string} between @param {(string | undefined)[]} texts */
 export const joined = (between, ...texts) => texts.filter(Boolean).join(between);
+
+/** Ends a text with one full stop. @param {string} text */
+export const sentence = (text) => (/[.!?]$/.test(text) ? text : `${text}.`);
 
 /** Makes a word safe to paste into a shell. @param {string} word */
 export const quoted = (word) => (/^[\w=./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

@@ -8,7 +8,8 @@ import { html, joined } from "./parts.js";
 /** On a control plane, an owner is "NAME as PRINCIPAL". Elsewhere it is only the name. @param {Requested} of */
 function identity(of) {
   const [, claimed, principal] = /^(?:(.*) as )?(.*)$/s.exec(callerOf(of)) ?? [];
-  return { proven: of.requester ?? principal, claimed };
+  const proven = of.requester ?? principal;
+  return { proven, claimed: `/${proven}`.endsWith(`/${claimed}`) ? undefined : claimed };
 }
 
 /** The requester as people know them, with the name that the caller claims. @param {Requested} of */

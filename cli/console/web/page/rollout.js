@@ -7,15 +7,19 @@ import { textGrid } from "./grid.js";
 import { Action, badge, clock, freshness, html, joined, lastWord, mark, moment, Title, withCode } from "./parts.js";
 import { href } from "./place.js";
 import { requesterOf } from "./requester.js";
+import { RunApproval } from "./runapproval.js";
 import { Stages } from "./stages.js";
 
+/** Spells out one of Slipway's own reason codes. A driver's code stays as it is. @param {string} [reason] */
+const reasonText = (reason) => (/^com\.(slipway|gitlab\.cd)\.reason\./.test(reason ?? "") ? lastWord(reason) : reason);
+
 /** @param {StoryEvent} e */
-const cells = ({ time, type, data, result, by, message, runId, versionId }) => [
+const cells = ({ time, type, standing, data, result, by, message, runId, versionId }) => [
   html`<code>${clock(time)}</code>`,
-  lastWord(type),
+  lastWord(type).replace("failed", standing?.toLowerCase() ?? "failed"),
   data.stage_name,
   joined(" in ", data.service ?? lastWord(data.step_type), data.environment),
-  withCode(joined(" · ", result, by, message, versionId && `version ${versionId}`, runId, data.reason, data.error)),
+  withCode(joined(" · ", result, by, message, versionId && `version ${versionId}`, runId, reasonText(data.reason), data.error)),
 ];
 
 /** A version has the ID of the rollout that first deployed it. @param {string} id */
@@ -37,8 +41,8 @@ export function RolloutPage({ id }) {
   async function look(last) {
     /** @type {Rollout} */
     const news = await ask(`rollouts/${encodeURIComponent(id)}?events=${last?.events.length ?? 0}`);
-    // An approval request expires without an event, and a run begins to wait without one.
-    const same = last && !news.events.length && news.status === last.status && news.runWait?.reason === last.runWait?.reason;
+    // No event says that a request has expired, that a process has ended, or that a run has begun to wait.
+    const same = last && !news.events.length && news.standing === last.standing && news.runWait?.reason === last.runWait?.reason;
     return { value: same ? last : { ...news, events: [...(last?.events ?? []), ...news.events] }, over: Boolean(news.finishedAt) };
   }
   const known = useWatch(look, 2, []);
@@ -46,14 +50,16 @@ export function RolloutPage({ id }) {
   if (!r) return freshness(known);
   return html`${freshness(known)}
     <div class="title">
-      <${Title} text="rollout ${r.flow}" /><span role="status">${badge(r.status)}</span><small>${joined(" · ", requesterOf({ owner: r.caller ?? "", requester: r.requester }), moment(r.startedAt), r.id)}</small>
+      <${Title} text="rollout ${r.flow}" /><span role="status">${badge(r.standing)}</span><small>${joined(" · ", requesterOf({ owner: r.caller ?? "", requester: r.requester }), moment(r.startedAt), r.id)}</small>
       ${!r.finishedAt && html`<${Action} label="Cancel rollout" path="rollouts/${r.id}/cancel" question="Cancel this rollout? Nothing is rolled back." />`}
     </div>
     ${r.version && r.version !== r.id && html`<p>This is a retry. It deploys version ${versionLink(r.version)} from the stage that failed.</p>`}
-    ${r.failure && html`<section class="notice bad" aria-label="Failures"><h2>${withCode(r.failure.error)}</h2><code>${r.failure.reason}</code></section>`}
-    ${r.runWait && html`<p class="notice warn" role="status">Run <a href=${href({ run: r.runWait.runId })}>${r.runWait.runId}</a> waits: ${withCode(r.runWait.reason)}.</p>`}
+    ${r.failure && html`<section class="notice bad" aria-label="Failures"><h2>${withCode(r.failure.error)}</h2><small>Reason: ${reasonText(r.failure.reason)}</small></section>`}
+    ${r.paused && html`<p class="notice warn" role="alert">The process of this rollout has ended, so nothing continues it or watches its alarms. To resume it, run <kbd>slipway runs watch ${r.id}</kbd></p>`}
+    ${r.runWait && html`<p class="notice warn" role="status">Run <a href=${href({ run: r.runWait.runId })}>${r.runWait.runId}</a> ${r.pending ? "waits for an approval." : html`waits: ${withCode(r.runWait.reason)}.`}</p>`}
     ${r.reverts && revertResults(r.reverts)}
     <${Stages} rollout=${r} />
     ${r.approval && html`<${Approval} key=${r.approval.reply} rollout=${r} />`}
+    ${r.pending?.runId && html`<${RunApproval} key=${r.pending.runId} pending=${r.pending} />`}
     <div class="card work">${textGrid({ label: "Events", heads: ["Time", "Event", "Stage", "Step", "Message"], rows: r.events, cells })}</div>`;
 }

@@ -57,11 +57,12 @@ function Loaded({ run }) {
   const top = run.runs[0];
   useAccounts(run.runs.flatMap((r) => [r.stack.account, ...(r.accounts ?? [])]));
   const summary = html`<${Summary} run=${run} all=${all} /><${Failures} report=${run.report} /><${Waits} all=${all} />`;
+  const pending = run.runs.find((r) => r.pending)?.pending;
+  const approval = pending && html`<${RunApproval} key=${pending.runId} pending=${pending} />`;
   // These runs have a plan, and no operations.
-  if (top.standing === "NEEDS APPROVAL") return html`${summary}<${RunApproval} run=${top} />`;
+  if (pending?.runId === top.id) return html`${summary}${approval}`;
   if (top.command === "plan" && top.standing === "SUCCEEDED") return html`${summary}<${PlanOfRun} run=${top} />`;
-  const asking = run.runs.find((r) => r.standing === "NEEDS APPROVAL");
-  return html`${summary}${asking && html`<${RunApproval} key=${asking.id} run=${asking} />`}
+  return html`${summary}${approval}
     <div class="card work">
       <div class="tools">${tabList(tabNames)}<${Search} /></div>
       <div class="split">
@@ -80,7 +81,7 @@ function related({ runs, links }) {
       (r) => r.label ?? `${r.stack.region}/${r.stack.name}`,
     ).values(),
   ].map(([r]) => r);
-  const waiter = runs.find((r) => r.standing === "QUEUED");
+  const waiter = runs.find((r) => r.place || r.waitReason);
   const items = [
     ...stacks.slice(0, stacksLinked).map((r) => html`<a href=${stackHref(r.stack)}>Stack ${stackTitle(r.label ?? r.stack.name)}</a>`),
     top.parent && html`<a href=${href({ run: top.parent })}>Parent run</a>`,
@@ -99,7 +100,7 @@ function related({ runs, links }) {
 const reviews = (run) =>
   run.reviews?.map(
     (r) =>
-      html`<p class="notes"><span>${mark(r.approved ? "succeeded" : "failed")}${r.approved ? "Approved" : "Rejected"} by ${joined(" as ", r.name, r.reviewer)}${r.rollout && " in its rollout"}, ${moment(r.at)}${r.comment && `: ${r.comment}`}</span></p>`,
+      html`<p class="notes"><span>${mark(r.approved ? "succeeded" : "failed")}${r.approved ? "Approved" : "Rejected"} by ${joined(" as ", `/${r.reviewer}`.endsWith(`/${r.name}`) ? "" : r.name, r.reviewer)}${r.rollout && " in its rollout"}, ${moment(r.at)}${r.comment && `: ${r.comment}`}</span></p>`,
   );
 
 /** @param {{ run: Run, all: Map<string, Task> }} props */

@@ -1,17 +1,17 @@
 // The approval that the admission policy demands for a run, and the plan of a plan run.
-/** @import { Heading, RunApproval as Request, StepPlan } from "../types.ts" */
+/** @import { Heading, Pending, RunApproval as Request, StepPlan } from "../types.ts" */
 import { useState } from "preact/hooks";
 import { useQuery } from "./api.js";
 import { DecisionBar } from "./approval.js";
 import { freshness, html, withCode } from "./parts.js";
 import { Plan, risks } from "./plans.js";
 
-/** Approve sends the digest of the plan that is on the screen, and the control plane approves no other. @param {{ run: Heading }} props */
-export function RunApproval({ run }) {
+/** Approve sends the digest of the plan that is on the screen, and the control plane approves no other. @param {{ pending: Pending }} props */
+export function RunApproval({ pending: { runId, environment, until } }) {
   const [refreshes, setRefreshes] = useState(0);
   const [decided, setDecided] = useState(/** @type {Request | undefined} */ (undefined));
   /** @type {ReturnType<typeof useQuery<Request>>} */
-  const { value, problem, loading } = useQuery(`runs/${run.id}/approval`, refreshes);
+  const { value, problem, loading } = useQuery(`runs/${runId}/approval`, refreshes);
   const request = problem ? undefined : value;
   const others = decided?.unreviewed && ` Still without an approval: ${decided.unreviewed.join(", ")}.`;
   const state = decided ? `Your decision is recorded.${others ?? ""}` : loading && "Loading the plan…";
@@ -20,14 +20,15 @@ export function RunApproval({ run }) {
   const warning =
     stale &&
     html`<p class="notice bad" role="alert"><b>The plan is stale:</b> ${stale.map((d) => d.summary).join(", and ")}, so ${stale[0].detail}. ${stale[0].next}</p>`;
-  return html`<${DecisionBar} title="This run needs an approval" until=${run.until} path="runs/${run.id}/decision" ready=${Boolean(request) && !loading}
+  const title = environment ? `The run in ${environment} needs an approval` : "This run needs an approval";
+  return html`<${DecisionBar} title=${title} until=${until} path="runs/${runId}/decision" ready=${Boolean(request?.plan) && !loading} actions=${request?.actions}
       body=${(/** @type {string} */ verdict) => ({ verdict, digest: request?.digest })} ends="run" done=${setDecided} decided=${Boolean(decided)} question=${question}>
       ${warning}
-      <div class="title">${request && risks([request.plan])}<small aria-live="polite">${state}</small>
+      <div class="title">${request?.plan && risks([request.plan])}<small aria-live="polite">${state}</small>
         ${!decided && html`<button aria-disabled=${loading} onClick=${() => loading || setRefreshes(refreshes + 1)}>Reload plan</button>`}</div>
       ${problem && !loading && html`<p class="notice idle" role="alert"><b>The plan can't be shown, so the run can't be approved here.</b> ${withCode(problem)}</p>`}
     <//>
-    ${request && html`<${Plan} plan=${request.plan} subject="your approval" />`}`;
+    ${request?.plan && html`<${Plan} plan=${request.plan} subject="your approval" />`}`;
 }
 
 /** @param {{ run: Heading }} props */

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { useRefreshable } from "./api.js";
 import { commit, driftBadge, freezeList, lockHolder, running, stackLink, stackTitle, when } from "./cells.js";
 import { History } from "./history.js";
-import { badge, freshness, html, problemList, RefreshButton, Search, Title, useAccounts, withCode } from "./parts.js";
+import { badge, freshness, html, problemList, RefreshButton, Search, sentence, Title, useAccounts, withCode } from "./parts.js";
 import { href } from "./place.js";
 import { by } from "./requester.js";
 import { Drift, Outputs, Parameters, References, Template } from "./stacktabs.js";
@@ -36,7 +36,7 @@ function trouble({ row: { status, problem, last }, history, rollback }) {
   }
   if (!last?.failure) return null;
   const good = history?.find((run) => run.command === "deploy" && run.standing === "SUCCEEDED");
-  return html`<div class="notice bad"><p><b>The last ${last.command} did not succeed:</b> ${withCode(last.failure.summary)}. ${rollback && `Its changes were ${rollback}. `}<a href=${href({ run: last.id })}>Open the run</a></p>
+  return html`<div class="notice bad"><p><b>The last ${last.command} did not succeed:</b> ${withCode(sentence(last.failure.summary))} ${rollback && `Its changes were ${rollback}. `}<a href=${href({ run: last.id })}>Open the run</a></p>
     ${good && html`<p>Last successful deploy: ${when(good.start)} ${commit(good)}</p>`}</div>`;
 }
 

@@ -91,7 +91,7 @@ function stagesOf(rollout) {
       // A cancellation ends the approval of a revert without a decision.
       if (what === "revert failed" && current?.status === "waiting") current.status = "failed";
       current = stepOf(subject);
-      current.status = statusAfter[what];
+      current.status = e.standing?.toLowerCase() ?? statusAfter[what];
       if (e.data.reply === "revert" && e.result) current.status = e.result === "approve" ? "succeeded" : "failed";
       current.start ??= Date.parse(e.time);
       current.took = Date.parse(e.time) - current.start;
@@ -99,13 +99,14 @@ function stagesOf(rollout) {
     if (!current) continue;
     if (serviceStatusAfter[what]) {
       const { services } = environmentOf(current, e);
-      services.set(`${e.data.service}`, { ...services.get(`${e.data.service}`), status: serviceStatusAfter[what] });
+      const status = e.standing?.toLowerCase() ?? serviceStatusAfter[what];
+      services.set(`${e.data.service}`, { ...services.get(`${e.data.service}`), status });
     }
     if (what === "revert started") current.environments.clear();
     if (what === "run started") addRun(current, e);
     if (what === "approval decided" || what === "warning") current.notes.push(e);
   }
-  if (current?.status === "waiting" && rollout.status === "EXPIRED") current.status = "expired";
+  if (current?.status === "waiting" && !rollout.pending) current.status = rollout.standing.toLowerCase();
   // A retry repeats an earlier approval, which is not among the steps of its first event.
   const index = (/** @type {Step} */ step, /** @type {number} */ depth) => step.data.position?.[depth] ?? 0;
   const ordered = [...steps.values()].sort((a, b) => index(a, 0) - index(b, 0) || index(a, 1) - index(b, 1));
@@ -139,7 +140,8 @@ function line({ data, status, start, took, environments, notes }) {
 /** @param {Step[]} steps */
 function stage(steps) {
   const has = (/** @type {string} */ status) => steps.some((step) => step.status === status);
-  const status = ["waiting", "running", "failed", "expired", "pending", "skipped"].find(has) ?? "succeeded";
+  const ending = steps.find((step) => !["succeeded", "pending", "skipped"].includes(step.status));
+  const status = ["waiting", "running"].find(has) ?? ending?.status ?? ["pending", "skipped"].find(has) ?? "succeeded";
   return html`<li class="card stage ${tone(status)}">
     <div class="title"><h2>${steps[0].data.stage_name ?? lastWord(steps[0].data.step_type)}</h2>${badge(status)}</div><ol>${steps.map(line)}</ol></li>`;
 }

@@ -212,7 +212,7 @@ test("a rollout is approved and another rejected, but only with --allow-actions"
   /** @param {Page} page */
   async function openWaiting(page) {
     await page.getByRole("link", { name: "Rollouts" }).click();
-    await page.getByRole("row", { name: "waiting" }).getByRole("link").click();
+    await page.getByRole("row", { name: "needs approval" }).getByRole("link").click();
     assert.match(await page.getByLabel("Stages").innerText(), /staging\W+succeeded.*approval\W+waiting.*production\W+pending/s);
   }
   begin();
@@ -236,7 +236,7 @@ test("a rollout is approved and another rejected, but only with --allow-actions"
     await openWaiting(page);
     page.once("dialog", (question) => question.accept());
     await page.getByRole("button", { name: "Reject" }).click();
-    await page.getByRole("status").getByText("failed").waitFor();
+    await page.getByRole("status").getByText("rejected").waitFor();
     assert.match(await page.getByLabel("Stages").innerText(), /production\W+skipped/);
   });
 });
@@ -272,7 +272,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     const stages = () => page.getByLabel("Stages").innerText();
     async function openWaiting() {
       await page.getByRole("link", { name: "Rollouts" }).click();
-      await page.getByRole("row", { name: "waiting" }).first().getByRole("link").click();
+      await page.getByRole("row", { name: "needs approval" }).first().getByRole("link").click();
     }
     /** @type {Promise<string>[]} */
     const responses = [];

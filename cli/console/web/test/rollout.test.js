@@ -148,7 +148,7 @@ test("a request that expires without an event can't be decided any more", async 
   await visit(browser, link, async (page) => {
     // The first response is from before the deadline.
     await page.route("**/rollouts/3?events=0", async (route) =>
-      route.fulfill({ json: { ...(await (await route.fetch()).json()), status: "WAITING" } }),
+      route.fulfill({ json: { ...(await (await route.fetch()).json()), standing: "NEEDS APPROVAL", pending: { rolloutId: "3" } } }),
     );
     await page.getByRole("link", { name: "Rollouts" }).click();
     await page.getByRole("row", { name: "expired" }).getByRole("link").click();

@@ -105,7 +105,7 @@ test("damaged state, an account out of reach, locks, waiting runs and stacks wit
           "failed NeverDeployed .*creating Jobs failed",
           "locked Locked .*bob@desk:4711 has expired",
           "queued deploy Healthy .*number 2",
-          "queued deploy Locked .*waits for a lock",
+          "waiting deploy Locked .*waits for a lock",
         ].join("[^|]*\\|[^|]*"),
       ),
     );
