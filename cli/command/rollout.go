@@ -118,12 +118,10 @@ func (rc rolloutClient) readNewRolloutEvents(ctx context.Context, r *views.Rollo
 	return err
 }
 
-// notePaused sets r.Paused if the rollout has not ended but no process is executing it.
-func notePaused(ctx context.Context, p plane.Plane, r *views.RolloutDocument) (err error) {
-	if paused := p.Capabilities().RolloutPaused; paused != nil && r.Status == eventlog.Running {
-		r.Paused, err = paused(ctx, r.ID)
-	}
-	return err
+// observe adds to r what no event reports: whether it is paused, and what its runs wait for.
+func (rc rolloutClient) observe(ctx context.Context, r *views.RolloutDocument) error {
+	can := rc.plane.Capabilities()
+	return eventlog.Log{Store: rc.plane.Log()}.Observe(ctx, &r.Summary, r.Events, cmp.Or(can.Clock, rc.clock).Now(), can.RolloutPaused)
 }
 
 // noteRunWait sets r.RunWait.
@@ -132,7 +130,7 @@ func noteRunWait(ctx context.Context, p plane.Plane, r *views.RolloutDocument) (
 	return err
 }
 
-// readPlans adds to r the plans that are awaiting approval.
+// readPlans adds to r the plans that are awaiting approval, and what the caller can do about them.
 func readPlans(ctx context.Context, p plane.Plane, r *views.RolloutDocument) error {
 	if r.Approval == nil {
 		return nil
@@ -142,6 +140,7 @@ func readPlans(ctx context.Context, p plane.Plane, r *views.RolloutDocument) err
 		r.Plans = request.Plans
 		r.Message = request.Message
 		r.Reverted = request.Reverted
+		r.Actions = request.Actions
 	}
 	return err
 }

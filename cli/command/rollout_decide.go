@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // decideRollout approves or rejects the request that a rollout waits at.
@@ -16,11 +15,14 @@ func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d 
 	switch {
 	case d.Reply != "":
 	case r.Approval == nil:
-		if noteRunWait(ctx, b.plane, r) == nil && r.RunWait != nil && r.RunWait.For == runlog.ForApproval {
-			return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+r.RunWait.RunID+" waits for approval",
-				"Run `slipway runs "+d.Result+" "+r.RunWait.RunID+"`.")
+		if err := b.rollouts().observe(ctx, r); err != nil {
+			return err
 		}
-		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Status,
+		if pending := eventlog.PendingOf(r.Summary); pending != nil {
+			return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+pending.ID()+" waits for approval",
+				"Run `slipway runs "+d.Result+" "+pending.ID()+"`.")
+		}
+		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Heading(),
 			"`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
 	default:
 		d.Reply = r.Approval.Reply
@@ -49,8 +51,10 @@ func (rc rolloutClient) reviewPlans(ctx context.Context, r *views.RolloutDocumen
 		rc.streams.RolloutPlans(r)
 	}
 	switch {
-	case !asks || len(r.Plans)+len(r.Reverted) == 0:
+	case !asks || len(r.Plans)+len(r.Reverted) == 0: // The decision itself gets the error, and its audit record.
 		return nil
+	case r.Actions.CannotApprove != nil:
+		return r.Actions.Check(true)
 	case len(r.Reverted) > 0:
 		return confirm(ctx, rc.streams, "Approve rollout "+r.ID+" although an earlier stage has been reverted?")
 	}

@@ -3,17 +3,19 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // rolloutListFlags are the flags of `slipway rollout list`.
@@ -119,7 +121,7 @@ func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventl
 			r := views.NewRolloutDocument(ids[i])
 			err := rc.readNewRolloutEvents(ctx, r)
 			if err == nil {
-				err = errors.Join(notePaused(ctx, rc.plane, r), noteRunWait(ctx, rc.plane, r))
+				err = rc.observe(ctx, r)
 			}
 			list[i] = eventlog.ListedOf(r.Summary, r.Events)
 			return err
@@ -130,7 +132,7 @@ func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventl
 
 // show prints a rollout's events, what it is waiting for, and the plans that an approval would release.
 func (rc rolloutClient) show(ctx context.Context, r *views.RolloutDocument) error {
-	if err := errors.Join(notePaused(ctx, rc.plane, r), noteRunWait(ctx, rc.plane, r)); err != nil {
+	if err := rc.observe(ctx, r); err != nil {
 		return err
 	}
 	rc.offerPlans(ctx, r)
@@ -138,13 +140,14 @@ func (rc rolloutClient) show(ctx context.Context, r *views.RolloutDocument) erro
 	return rc.streams.Rollout(r, rc.json)
 }
 
-// noteFreeze replaces the advice to approve a rollout's run if a freeze would refuse that approval. Showing a rollout needs no admission
-// rule, so the advice stays if the board can't be read.
+// noteFreeze sets r.Actions if a freeze would refuse the approval that a run of the rollout waits for. Showing a rollout needs no
+// admission rule, so a query that fails is ignored.
 func (rc rolloutClient) noteFreeze(ctx context.Context, r *views.RolloutDocument) {
-	if rc.json || r.RunWait == nil || r.RunWait.For != runlog.ForApproval {
+	pending := eventlog.PendingOf(r.Summary)
+	if pending == nil || pending.Run == "" {
 		return
 	}
-	if b, err := rc.plane.Capabilities().RolloutQueries.Board(ctx); err == nil && b.HoldsBack(r.ID) {
-		r.RunWait.Reason = "it can be approved only after the freeze that `slipway rollout list` shows"
-	}
+
+	_, warnings, _ := runchanges.Waiting(ctx, rc.plane, pending.Run)
+	r.Actions = standing.OnlyReject(slices.DeleteFunc(warnings, func(d diag.Diagnostic) bool { return d.Code != codes.ApprovalFrozen }))
 }

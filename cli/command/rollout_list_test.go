@@ -8,7 +8,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -47,15 +50,28 @@ func TestACallerWithoutARuleGetsTheListOfRolloutsWithoutTheBoard(t *testing.T) {
 	}
 }
 
+// waitingPlane is a control plane that responds to each query with the warnings of a waiting run.
+type waitingPlane struct {
+	plane.Plane
+	plane.Queries
+	warnings diag.Diagnostics
+}
+
+func (p waitingPlane) Capabilities() plane.Capabilities { return plane.Capabilities{Queries: p} }
+
+func (p waitingPlane) View(context.Context, stackview.Query) (stackview.Response, error) {
+	return stackview.Response{Warnings: p.warnings}, nil
+}
+
 func TestAShownRolloutAdvisesNoApprovalDuringAFreeze(t *testing.T) {
-	for _, frozen := range []bool{false, true} {
+	for code, frozen := range map[string]bool{codes.StalePlan: false, codes.ApprovalFrozen: true} {
 		r := views.NewRolloutDocument("r9")
 		r.RunWait = &eventlog.RunWait{RunID: "r1", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
 
-		clientWithBoard(new(strings.Builder), board.Activity{Origin: board.Origin{Rollout: r.ID}, Frozen: frozen}, nil).noteFreeze(t.Context(), r)
+		rolloutClient{plane: waitingPlane{warnings: diag.Diagnostics{{Code: code, Summary: "a warning"}}}}.noteFreeze(t.Context(), r)
 
-		if advises := strings.Contains(r.RunWait.Reason, "runs approve"); advises == frozen {
-			t.Errorf("with frozen=%v, the reason is %q", frozen, r.RunWait.Reason)
+		if advises := strings.Contains(r.RunWaitSentence(), "runs approve"); advises == frozen {
+			t.Errorf("with the warning %s, the advice is %q", code, r.RunWaitSentence())
 		}
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -22,11 +24,22 @@ func pollInterval(p plane.Plane) time.Duration {
 // followRollout shows a rollout's progress until it ends, and returns an exitError if it failed.
 func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocument, untilApproval bool) error {
 	var checked time.Time
+	var offered string
 	slow := slowOperations{checked: rc.clock.Now()}
 	for shown := 0; ; shown = len(r.Events) {
 		busy, err := rc.plane.Capabilities().Rollouts.Attend(ctx, r.ID)
 		if err == nil {
 			err = rc.readNewRolloutEvents(ctx, r)
+		}
+		if reply := cmp.Or(r.Approval, &rollout.Data{}).Reply; reply != offered {
+			// The advice that follows the request's event depends on what the caller can do.
+			offered = reply
+			r.Plans = nil
+			r.Reverted = nil
+			r.Actions = standing.Actions{}
+			if reply != "" {
+				rc.offerPlans(ctx, r)
+			}
 		}
 		rc.streams.RolloutProgress(r, shown)
 		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
@@ -37,10 +50,17 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 			checked = now
 			before := r.RunWait
 			err = noteRunWait(ctx, rc.plane, r)
-			if !untilApproval || r.RunWait == nil || r.RunWait.For != runlog.ForApproval {
-				rc.showNewRunWait(r, before)
-			} else if before != nil && *before == *r.RunWait { // The header of a run that was just approved may lag behind.
+			isNew := r.RunWait != nil && (before == nil || *before != *r.RunWait)
+			if r.Approval == nil && (isNew || r.RunWait == nil) {
+				r.Actions = standing.Actions{}
+				rc.noteFreeze(ctx, r)
+			}
+			stops := untilApproval && r.RunWait != nil && r.RunWait.Pending() != nil
+			if stops && !isNew { // The header of a run that was just approved may lag behind, so the wait must be seen twice.
 				break
+			}
+			if isNew && !stops {
+				rc.streams.Notice("%s", r.RunWaitSentence())
 			}
 			rc.showSlowOperations(ctx, r, &slow)
 		}
@@ -52,7 +72,9 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 			return err
 		}
 	}
-	rc.offerPlans(ctx, r)
+	if r.Over() {
+		rc.offerPlans(ctx, r)
+	}
 	rc.reports.Rollout = r
 	switch err := rc.streams.RolloutResult(r, rc.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
@@ -65,13 +87,6 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 
 // runWaitInterval is the interval at which the runs of a followed rollout are checked for waits.
 const runWaitInterval = 3 * time.Second
-
-// showNewRunWait prints what a rollout's current run waits for, unless it has printed that before.
-func (rc rolloutClient) showNewRunWait(r *views.RolloutDocument, before *eventlog.RunWait) {
-	if r.RunWait != nil && (before == nil || *before != *r.RunWait) {
-		rc.streams.Notice("%s", r.RunWait.Sentence())
-	}
-}
 
 // slowOperation is the age at which the open operations of a followed rollout are shown, and the interval at which they are read.
 const slowOperation = 20 * time.Second
@@ -138,7 +153,7 @@ func (rc rolloutClient) leaveRollout(ctx context.Context, r *views.RolloutDocume
 	}
 	if rc.json {
 		r.Simulated = rc.streams.Simulated
-		return views.WriteJSON(rc.streams.Out, r)
+		return rc.streams.RolloutJSON(r)
 	}
 	rc.streams.Notice("`slipway runs watch %s` follows it.", r.ID)
 	return nil

@@ -173,7 +173,7 @@ func onlyWaiting(ctx context.Context, b *backend, onlyRollouts bool) (s runOrRol
 	}
 	described := slices.Clone(runs)
 	for _, r := range listed {
-		if r.Status == eventlog.Waiting {
+		if r.Pending != nil && r.Pending.Rollout != "" {
 			rollouts = append(rollouts, r.ID)
 			described = append(described, fmt.Sprintf("%s (%s, by %s)", r.ID, r.Flow, r.Caller))
 		}

@@ -131,6 +131,9 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 		return err
 	}
 	if !f.DryRun && !f.Yes {
+		if err := asked.Actions.Check(decision.Verdict == approval.Approve); err != nil {
+			return err
+		}
 		if err := confirm(ctx, b.Streams, strings.ToUpper(decision.Verdict[:1])+decision.Verdict[1:]+" this run?"); err != nil {
 			return err
 		}
@@ -151,7 +154,8 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 }
 
 // runToReview returns the run to approve or reject. h may be a parent run, which has a child run for each stack. If such a parent has
-// already started, the result is the child that is waiting for approval. A child run is returned with its parent's audit record.
+// already started, the result is the child that is waiting for approval. A child run is returned with its parent's audit record,
+// and the time of its request.
 func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog.Header, error) {
 	if h.Kind == runlog.KindDeployment && h.Status == runlog.StatusOpen {
 		stacks, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
@@ -170,6 +174,7 @@ func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog
 		return h, fmt.Errorf("reading the header of run %s: %w", h.Root, err)
 	}
 	h.Audit = root.Audit
+	h.CreatedAt = root.CreatedAt
 	return h, nil
 }
 

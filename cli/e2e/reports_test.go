@@ -87,7 +87,7 @@ func TestTheSummaryOfARolloutIsHeadedByItsStatus(t *testing.T) {
 
 	p.Piped(command.ExitDone, "runs watch --until-approval --json "+id)
 
-	p.File("summary.md").Has("### slipway runs watch: WAITING\n", "slipway runs show "+id).Lacks("no changes")
+	p.File("summary.md").Has("### slipway runs watch: NEEDS APPROVAL\n", "slipway runs show "+id).Lacks("no changes")
 }
 
 func TestTheSummaryOfARollbackWithNothingToDoCountsNoPlan(t *testing.T) {

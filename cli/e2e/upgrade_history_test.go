@@ -82,7 +82,7 @@ func (u *upgrade) historyIsReadable() {
 	})
 	u.run("events rolled-back", "Second")
 	u.versionsAreNotConfirmed()
-	u.run("rollout list", "WAITING")
+	u.run("rollout list", "NEEDS APPROVAL")
 }
 
 // versionsAreNotConfirmed checks the board of a release that has not recorded what stacks run. It has each deployed version, with that mark.

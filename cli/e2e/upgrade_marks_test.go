@@ -87,7 +87,7 @@ func (u *upgrade) secret(name string) (secret *fakeaws.Secret) {
 
 // secretVersionIsRestored reverts the last of a secret's two updates. Its values have 10, 11 and 12 characters.
 func (u *upgrade) secretVersionIsRestored() {
-	u.run("rollout revert vault --until-approval", "WAITING")
+	u.run("rollout revert vault --until-approval", "NEEDS APPROVAL")
 	u.run("runs watch "+u.approveLatestRollout(), "SUCCEEDED")
 	if secret := u.secret("rotated"); len(secret.Value()) != 11 || len(secret.Versions) != 3 {
 		u.Errorf("the secret is %+v, want the second of its three versions to be current", secret)

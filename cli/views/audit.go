@@ -22,8 +22,8 @@ func requester(a *runlog.Audit) string {
 }
 
 func principalAndName(principal, name string) string {
-	if principal == "" || name == "" {
-		return principal + name
+	if principal == "" || name == "" || strings.Contains("/"+principal+" ", "/"+name+" ") {
+		return cmp.Or(principal, name)
 	}
 	return principal + " (" + name + ")"
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -14,12 +15,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // RolloutDocument is a rollout with its events.
 type RolloutDocument struct {
 	eventlog.Summary
+	// Standing is the status that people see. Unlike status, it says why the rollout has ended, or what it waits for.
+	Standing standing.Standing `json:"standing"`
+	// Pending is the approval that the rollout or one of its runs waits for.
+	Pending *standing.Pending `json:"pending,omitempty"`
+	// Actions says why the caller can't approve or reject that now.
+	Actions standing.Actions `json:"actions,omitzero"`
 	// Reverts lists the finished reverts. A revert restores an earlier version of one environment.
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans that are awaiting approval. In the output of the approve command, they are the plans that were just approved.
@@ -58,34 +64,14 @@ func (s *Streams) rolloutTable(list []eventlog.Listed) {
 	for _, r := range list {
 		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
 		where := stepDisplayName(*at)
-		if eventlog.HasReason(r.Failure, codes.Superseded) {
-			where += " (superseded)"
-		}
 		stacks := cmp.Or(texts.FirstFew(r.Stacks, maxListedStacks), "-")
-		rows = append(rows, []string{r.ID, r.Flow, stacks, cmp.Or(r.Requester, r.Caller), formatTime(r.StartedAt), statusOf(r.Summary), where})
+		rows = append(rows, []string{r.ID, r.Flow, stacks, cmp.Or(r.Requester, r.Caller), formatTime(r.StartedAt), string(eventlog.StandingOf(r.Summary)), where})
 	}
 	s.table([]string{"rollout", "flow", "stacks", "by", "started", "status", "at"}, rows, "started", "status")
 }
 
 // maxListedStacks limits how many stacks a line of the list of rollouts names.
 const maxListedStacks = 2
-
-func statusOf(r eventlog.Summary) string {
-	if r.Paused {
-		return "PAUSED"
-	}
-	if wasCancelled(r) {
-		return "CANCELLED"
-	}
-	if r.RunWait != nil && r.RunWait.For == runlog.ForApproval {
-		return "NEEDS APPROVAL"
-	}
-	return r.Status
-}
-
-func wasCancelled(r eventlog.Summary) bool {
-	return r.Over() && r.Failure != nil && lastWord(r.Failure.Reason) == "cancelled"
-}
 
 // Versions prints which version of the app the rollouts have deployed to each environment.
 func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
@@ -202,14 +188,15 @@ func (s *Streams) RolloutProgress(r *RolloutDocument, shown int) {
 }
 
 func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet bool) {
-	for _, e := range r.Events[shown:] {
+	for i, e := range r.Events[shown:] {
 		if e.Type == eventlog.Ended || quiet && e.Type != rollout.ApprovalRequested && e.Type != eventlog.Warned {
 			continue
 		}
-		what := strings.ReplaceAll(lastWord(e.Type), "_", " ")
+		what := eventTitle(r.Summary, e)
+		e = withoutRepeatedError(e, r.Events[:shown+i])
 		paint := to.palette().dim
 		switch {
-		case strings.HasSuffix(what, "failed"):
+		case strings.HasSuffix(what, "failed"), strings.HasSuffix(what, "refused"):
 			paint = to.palette().red
 		case strings.HasSuffix(what, "succeeded"):
 			paint = to.palette().green
@@ -218,7 +205,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		}
 		to.printWrapped(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(s.hint(rolloutEvent(r.ID, e)))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
-			s.Notice("Approve it with `slipway runs approve %s`, or stop it with `reject`.", r.ID)
+			s.adviseOnRequest(r)
 		}
 	}
 }
@@ -266,10 +253,10 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 			Next: "It keeps what it has deployed. `slipway rollout list` shows the newer rollout.",
 		}})
 	case r.Failure != nil && (asJSON || !ofRevert):
-		s.flowFailure("the rollout has failed", *r.Failure)
+		s.flowFailure(failureTitle(r.Summary), *r.Failure)
 	}
 	if asJSON {
-		return WriteJSON(s.Out, r)
+		return s.RolloutJSON(r)
 	}
 	s.RolloutPlans(r)
 	reverted := true
@@ -289,7 +276,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
 		}})
 	}
-	if wasCancelled(r.Summary) && lastWord(r.Failure.StepType) == "deploy" {
+	if eventlog.StandingOf(r.Summary) == standing.Cancelled && lastWord(r.Failure.StepType) == "deploy" {
 		s.Notice("The cancelled deploy may have updated a stack in part. `slipway rollback STACK` rolls that back, and `slipway rollout revert ENVIRONMENT` returns all stacks.")
 	}
 	switch {
@@ -301,18 +288,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	default:
 		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
 	}
-	switch {
-	case r.Over():
-		s.Text("Rollout %s: %s after %s.", r.ID, statusOf(r.Summary), Elapsed(r.FinishedAt.Sub(r.StartedAt)))
-	case r.Failure != nil && r.Status == eventlog.Waiting:
-		s.Text("Rollout %s: WAITING for the approval of its revert.", r.ID)
-	case r.Paused:
-		s.Text("Rollout %s: PAUSED, because its process has ended. `slipway runs watch %s` resumes it.", r.ID, r.ID)
-	case r.RunWait != nil:
-		s.Text("Rollout %s: %s. %s", r.ID, statusOf(r.Summary), r.RunWait.Sentence())
-	default:
-		s.Text("Rollout %s: %s.", r.ID, r.Status)
-	}
+	s.Text("Rollout %s: %s", r.ID, r.statusSentence())
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -90,6 +91,15 @@ func (m *metrics) write(found []metric, about map[string]string) {
 
 type metricsKey struct{}
 
+// resultOf returns the value of ResultDimension for the end of a run. The dashboard and users' alarms name these values, so a run that is
+// refused, expired or superseded counts with its result.
+func resultOf(end runlog.Event) string {
+	if ending := standing.OfEnded(end.Result, end.Failure); ending.Is(standing.Cancelled, standing.Rejected) {
+		return string(ending)
+	}
+	return string(end.Result)
+}
+
 // countDeploys emits DeploysMetric for the events that end a top-level run. It uses the events and not the function's response, because
 // only they have the command, and because they include the runs that were recovered.
 func countDeploys(ctx context.Context, events []runlog.Event) {
@@ -97,7 +107,7 @@ func countDeploys(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
 		deploys := stacklist.Deploys(e.Command) && !audit.PublishesOnly(e.Audit) && audit.StartedRollout(e.Audit) == ""
 		if e.Type == runlog.RunFinished && e.RunID == e.Root && deploys {
-			count := metric{name: DeploysMetric, unit: "Count", value: 1, dimension: ResultDimension, of: runlog.Ending(e.Result, e.Failure)}
+			count := metric{name: DeploysMetric, unit: "Count", value: 1, dimension: ResultDimension, of: resultOf(e)}
 			m.write([]metric{count}, map[string]string{"runId": e.RunID})
 		}
 	}

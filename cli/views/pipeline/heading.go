@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // nothingToReport describes a command that has ended without a plan, a run or an error, such as a rollback that had nothing to do.
@@ -20,7 +20,7 @@ func (r *Report) heading() string {
 	case r.Rollout != nil:
 		return fmt.Sprintf("%s: %s\n\n%s", title, r.Rollout.Heading(), r.rolloutLines())
 	case r.Run.RunID != "":
-		return fmt.Sprintf("%s: %s\n\n<p>%s in %s, run %s</p>\n\n", title, runlog.Ending(r.Run.Result, r.Run.Failure),
+		return fmt.Sprintf("%s: %s\n\n<p>%s in %s, run %s</p>\n\n", title, standing.OfRun(r.Run, false),
 			views.CountsLine(r.Run.Counts), views.Elapsed(cmp.Or(r.Waited, views.Duration(r.Run))), code(r.Run.RunID))
 	case r.Problems.HasErrors():
 		return title + ": FAILED\n\n"
@@ -35,11 +35,11 @@ func (r *Report) heading() string {
 // rolloutLines returns HTML paragraphs that name the rollout, and what it waits for.
 func (r *Report) rolloutLines() string {
 	lines := "<p>Rollout " + code(r.Rollout.ID) + "</p>\n\n"
-	switch wait := r.Rollout.RunWait; {
+	switch {
 	case r.Rollout.Approval != nil:
 		lines += "<p>It waits for an approval. " + code("slipway runs show "+r.Rollout.ID) + " prints the request with its plans.</p>\n\n"
-	case wait != nil:
-		lines += "<p>" + code(wait.Sentence()) + "</p>\n\n"
+	case r.Rollout.RunWait != nil:
+		lines += "<p>" + code(r.Rollout.RunWaitSentence()) + "</p>\n\n"
 	}
 	return lines
 }

@@ -39,12 +39,12 @@ func TestAReportCountsOnlyThePlansThatItHas(t *testing.T) {
 		"no plan":             {Report{}, ""},
 		"an error":            {Report{Problems: diag.Errorf("no app", "")}, ": FAILED"},
 		"a detached run":      {Report{Detached: "d"}, ": STARTED"},
-		"an approval step":    {watched(eventlog.Summary{Status: eventlog.Waiting, Approval: &rollout.Data{}}), ": WAITING"},
+		"an approval step":    {watched(eventlog.Summary{Status: eventlog.Waiting, Approval: &rollout.Data{}}), ": NEEDS APPROVAL"},
 		"a rule's approval":   {waitingForItsRun("production"), ": NEEDS APPROVAL"},
 		"a finished rollout":  {watched(eventlog.Summary{Status: string(runlog.ResultSucceeded), FinishedAt: at(9)}), ": SUCCEEDED"},
 		"a failed rollout":    {ended(runlog.ResultFailed, "alarm_fired"), ": FAILED"},
 		"a cancelled rollout": {ended(runlog.ResultFailed, codes.Cancelled), ": CANCELLED"},
-		"a superseded one":    {ended(runlog.ResultPartial, codes.Superseded), ": PARTIAL (superseded)"},
+		"a superseded one":    {ended(runlog.ResultPartial, codes.Superseded), ": SUPERSEDED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := test.report

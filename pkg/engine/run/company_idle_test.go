@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -211,7 +212,7 @@ func TestAnIdleStackThatWouldWriteAFileAsksWhenItRuns(t *testing.T) {
 		}
 		must(c.review(olivia, stack.RunID, approval.Reject))(c)
 		h := c.fails(id, "rejected")
-		equal(c, "REJECTED", runlog.Ending(h.Result, h.Failure), "the deployment is called %v")
+		equal(c, standing.Rejected, standing.OfRun(h, false), "the deployment is called %v")
 	})
 }
 

@@ -150,10 +150,10 @@ func (f followed) held(environment, subject string) (Activity, bool) {
 	switch {
 	case f.summary.Status == eventlog.Expired:
 		return Activity{Standing: standing.Expired, Text: subject + "was not approved in time"}, true
-	case f.summary.Status == eventlog.Waiting:
-		return approve(standing.Pending{Rollout: f.ID, Until: f.summary.ApprovalUntil}), true
 	case f.summary.Paused:
 		return Activity{Standing: standing.Paused, Text: subject + "is paused", Next: "slipway runs watch " + f.ID}, true
+	case f.summary.Status == eventlog.Waiting:
+		return approve(standing.Pending{Rollout: f.ID, Until: f.summary.ApprovalUntil}), true
 	}
 
 	for _, run := range f.runs {
@@ -174,20 +174,24 @@ func (f followed) noteFailure(found map[string]Activity) {
 	for _, e := range f.events {
 		_, has := found[e.Data.Environment]
 		if e.Type == rollout.ServiceFailed && slices.Equal(e.Data.Position, failure.Position) && !has {
-			found[e.Data.Environment] = failedFor(cmp.Or(e.Data.Reason, failure.Reason))
+			found[e.Data.Environment] = f.failedFor(cmp.Or(e.Data.Reason, failure.Reason))
 		}
 	}
 	if len(found) > 0 {
 		return
 	}
 	for _, name := range f.environmentsAt(failure) {
-		found[name] = failedFor(failure.Reason)
+		found[name] = f.failedFor(failure.Reason)
 	}
 }
 
 // failedFor returns the line of a step that has failed for a reason.
-func failedFor(reason string) Activity {
+func (f followed) failedFor(reason string) Activity {
 	a := Activity{Standing: eventlog.StandingOfReason(reason)}
+	if reason == f.summary.Failure.Reason {
+		a.Standing = eventlog.StandingOfFailure(f.summary)
+	}
+
 	switch {
 	case lastWord(reason) == codes.Frozen:
 		a.Text = "was refused by a freeze"
@@ -230,7 +234,7 @@ func (f followed) noteReverts(found map[string]Activity) {
 		case e.Type == eventlog.RevertFailed && lastWord(e.Data.Reason) == codes.RevertNotApproved:
 			found[name] = Activity{Standing: standing.Rejected, Text: subject + "was not approved"}
 		case e.Type == eventlog.RevertFailed:
-			a := failedFor(e.Data.Reason)
+			a := f.failedFor(e.Data.Reason)
 			a.Text = subject + a.Text
 			found[name] = a
 		case e.Type == eventlog.RevertSucceeded && !f.isRevert():

@@ -205,6 +205,11 @@ func (r *reader) follow(ctx context.Context, e *entry) (f followed, err error) {
 	}
 	f.summary.Add(f.events...)
 	f.summary.Expire(r.Now)
+	if r.Paused != nil && (f.summary.Status == eventlog.Running || f.summary.Status == eventlog.Waiting) {
+		if f.summary.Paused, err = r.Paused(ctx, e.ID); err != nil {
+			return f, err
+		}
+	}
 	if f.summary.Status == eventlog.Waiting && len(r.Freezes) > 0 {
 		f.heldBack, err = r.HeldBack(ctx, e.ID)
 	}
@@ -212,11 +217,6 @@ func (r *reader) follow(ctx context.Context, e *entry) (f followed, err error) {
 		return f, err
 	}
 
-	if r.Paused != nil {
-		if f.summary.Paused, err = r.Paused(ctx, e.ID); err != nil {
-			return f, err
-		}
-	}
 	f.runs, err = r.currentRuns(ctx, f.events)
 	return f, err
 }

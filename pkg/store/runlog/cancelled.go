@@ -26,21 +26,6 @@ func (f *Failure) NotBegun() bool { return f.HasCode(codes.NotBegun) }
 // Cancelled reports whether the run has ended because somebody has cancelled it.
 func (h Header) Cancelled() bool { return h.Failure.Cancelled() }
 
-// Ending returns the outcome to display: CANCELLED, REJECTED, STOPPED, NOT BEGUN, or the run's result.
-func Ending(r Result, f *Failure) string {
-	switch {
-	case f.Cancelled():
-		return "CANCELLED"
-	case f.HasCode(codes.Rejected):
-		return "REJECTED"
-	case f.HasCode(codes.Stopped):
-		return "STOPPED"
-	case f.NotBegun():
-		return "NOT BEGUN"
-	}
-	return string(r)
-}
-
 // Interruption returns a phrase for messages that explains why an interrupted run has ended.
 func (h Header) Interruption() string {
 	if h.Cause == "" {

@@ -106,7 +106,9 @@ function stagesOf(rollout) {
     if (what === "run started") addRun(current, e);
     if (what === "approval decided" || what === "warning") current.notes.push(e);
   }
-  if (current?.status === "waiting" && !rollout.pending) current.status = rollout.standing.toLowerCase();
+  // No event says that a request has expired, that a process has ended, or that a run needs an approval.
+  const outdated = current?.status === "waiting" ? !rollout.pending : current?.status === "running" && (rollout.pending || rollout.paused);
+  if (current && outdated) current.status = rollout.standing.toLowerCase();
   // A retry repeats an earlier approval, which is not among the steps of its first event.
   const index = (/** @type {Step} */ step, /** @type {number} */ depth) => step.data.position?.[depth] ?? 0;
   const ordered = [...steps.values()].sort((a, b) => index(a, 0) - index(b, 0) || index(a, 1) - index(b, 1));

@@ -104,6 +104,7 @@ test("the page of a rollout has the plan and the buttons for the approval that i
   await visit(browser, `${link}&rollout=1`, async (page) => {
     await page.getByRole("status").getByText("needs approval").waitFor();
     assert.match(await page.getByRole("region", { name: "Plan for your approval" }).innerText(), /create\s+Jobs/);
+    assert.match(await page.getByLabel("Stages").innerText(), /production\W+needs approval/);
     await accessible(page);
     await screenshot(page, "rule-approval");
 
