@@ -50,6 +50,6 @@ func TestARolloutThatWaitsForADecisionIsPausedOnlyOnceItHasOne(t *testing.T) {
 
 		_, err = objects.Put(t.Context(), openKey(id), running.Body, objectstore.Condition{})
 		w.notify(err)
-		w.ends("superseded", "")
+		w.ends("PARTIAL", "")
 	})
 }
