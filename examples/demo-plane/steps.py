@@ -8,7 +8,6 @@ import io
 import json
 import shutil
 import sys
-from itertools import pairwise
 from pathlib import Path
 
 from people import ADMIN, APPROVER, DEVELOPER, PIPELINE, WITH_ROLES, Person, profiles
@@ -171,11 +170,13 @@ def roll_out(version: str, queue: str) -> None:
 
 
 def show_board(rollout: str) -> list[str]:
-    """Shows the board, and returns the environments that run a rollout's version. A cell's first line has the end of that ID."""
+    """Shows the board, and returns the environments that run a rollout's version. Without a commit, a cell begins with that ID."""
     output = DEVELOPER.slipway_output("rollout", "list")
     print(output, end="")
-    header, row = next(pair for pair in pairwise(output.splitlines()) if pair[0].startswith("STACKS"))
-    return [name for name in header.split()[1:] if row[header.index(name):].startswith(f"…{rollout[-6:]}")]
+    start = output.index("\nOrdersData, OrdersService") + 1
+    header = output[output.rindex("\nSTACKS", 0, start) + 1:].splitlines()[0]
+    row = output[start:].splitlines()[0]
+    return [name for name in header.split()[1:] if row[header.index(name):].startswith(rollout)]
 
 
 def visibility_of(queue: str) -> int:
