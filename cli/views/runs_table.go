@@ -73,6 +73,10 @@ func regionsOf(stacks []addrs.StackRef) []string {
 
 // changesOf says what a run has done to the resources that the list is about, or else gives its counts.
 func changesOf(e RunEntry) string {
+	if id := audit.StartedRollout(e.Audit); id != "" {
+		return "see rollout " + id
+	}
+
 	var parts []string
 	for _, r := range e.Resources {
 		stack := cmp.Or(e.Stacks...)
