@@ -140,7 +140,8 @@ func (w *world) rolloutOfInbox() {
 	events, err := eventlog.Log{Store: w.rollouts.Engine.Runs.Log}.Events(w.Context(), h.Audit.StartedRollout, 0)
 	w.must(err)
 	var s eventlog.Summary
-	if s.Add(events...); !s.Complete {
+	s.Add(events...)
+	if !s.Complete {
 		w.Errorf("the inbox's rollout has failed: %+v", s.Failure)
 	}
 }
