@@ -16,6 +16,8 @@ type Baseline struct {
 	// leaves out the property values, because they may be secret.
 	Keys   string   `json:"keys"`
 	Unread []string `json:"unread,omitempty"`
+	// Revision is the revision of the type's schema at the time of the read. The snapshot says nothing about newer properties.
+	Revision int `json:"revision,omitempty"`
 }
 
 // Baseline says how to interpret a property that is missing from ObservedProperties, the snapshot that drift detection compares with AWS.
@@ -33,7 +35,14 @@ func (r *Resource) Baseline() (complete bool, unread []string) {
 func (r *Resource) SetBaseline(observed map[string]any, complete bool, unread []string) {
 	r.ObservedProperties = observed
 	b := Baseline{Keys: keysChecksum(observed), Unread: slices.Compact(slices.Sorted(slices.Values(unread)))}
+	b.Revision = r.Extensions.Baseline.Get().Revision
 	r.Extensions.Baseline.SetOrClear(b, complete && len(observed) > 0)
+}
+
+// SetCompleteBaseline is SetBaseline for a read that has covered all properties of a revision of the type's schema.
+func (r *Resource) SetCompleteBaseline(observed map[string]any, unread []string, revision int) {
+	r.Extensions.Baseline.SetOrClear(Baseline{Revision: revision}, true)
+	r.SetBaseline(observed, true, unread)
 }
 
 func keysChecksum(observed map[string]any) string {

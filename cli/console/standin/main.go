@@ -199,7 +199,7 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 
 // storeRecord writes the record of what a stack runs.
 func (s *standin) storeRecord(ctx context.Context, r deployed.Record) error {
-	body, err := format.Document{Member: "format", Newest: 1}.Encode(r)
+	body, err := format.Document{Member: "version", Newest: 1}.Encode(r)
 	if err != nil {
 		return err
 	}

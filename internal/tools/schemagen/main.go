@@ -55,6 +55,10 @@ func run(from, region, decisions, out, handlers string) error {
 	if err != nil {
 		return err
 	}
+	previous, err := previousTypes(out)
+	if err != nil {
+		return fmt.Errorf("reading the previous index: %w", err)
+	}
 	var undecided []error
 	docs := map[string][]byte{}
 	var raw int
@@ -65,6 +69,9 @@ func run(from, region, decisions, out, handlers string) error {
 		}
 		undecided = append(undecided, stateful.apply(t))
 		t.ChangedBy = changedBy(changes, t)
+		if was, known := previous(name); known {
+			t.Added = addedProperties(was, t)
+		}
 		doc, err := json.Marshal(t)
 		if err != nil {
 			return fmt.Errorf("encoding %s: %w", name, err)

@@ -64,7 +64,7 @@ func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
 			unread = append(unread, gap.Property)
 		}
 	}
-	completed.SetBaseline(baseline, true, unread)
+	completed.SetCompleteBaseline(baseline, unread, s.shape().builtIn().Revision())
 	return &completed
 }
 

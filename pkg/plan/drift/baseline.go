@@ -1,6 +1,7 @@
 package drift
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -29,10 +30,18 @@ func (s Subject) knownUnset(name string) bool {
 		return true
 	}
 	if complete, unread := s.Baseline(); complete {
-		return !slices.Contains(unread, name)
+		return !slices.Contains(unread, name) && !s.isNewerThanBaseline(name)
 	}
 	return s.ObservedProperties != nil && s.shape().isTags([]string{name}) && !slices.Contains(s.AlsoRead(), name)
 }
+
+// isNewerThanBaseline reports whether Slipway has learned of a property since the baseline was read. AWS may have given it a default.
+func (s Subject) isNewerThanBaseline(name string) bool {
+	return s.shape().builtIn().Added[name] > s.Extensions.Baseline.Get().Revision
+}
+
+// builtIn returns the type's schema without the additions of a region's registry.
+func (t shape) builtIn() *schema.Type { return cmp.Or(t.embedded, t.Type) }
 
 // AfterCreate makes the properties that were read after a create (ObservedProperties) the baseline for drift detection. It marks the
 // baseline as complete, which means that a property missing from it was unset in AWS. unread lists the properties that the provider did not
@@ -42,9 +51,10 @@ func AfterCreate(r *state.Resource, unread []string) {
 	sent := r.ResolvedProperties()
 	baseline := maps.Clone(r.ObservedProperties)
 	maps.DeleteFunc(baseline, func(name string, read any) bool { return t.readTooEarly(name, nil, sent[name], read) })
-	r.SetBaseline(baseline, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
+	unknown := slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
 		return slices.Contains(resourcetype.Of(r.ResourceType).InitiallyUnset, name)
-	}))
+	})
+	r.SetCompleteBaseline(baseline, unknown, t.builtIn().Revision())
 }
 
 // MayHaveSideEffects reports whether an update can make AWS change properties that the update does not write. For example, setting a KMS
@@ -116,7 +126,7 @@ func AfterUpdate(extended *schema.Type, before, after *state.Resource, drifted, 
 		baseline["ObjectLockEnabled"] = true
 	}
 
-	after.SetBaseline(baseline, true, stillUnread)
+	after.SetCompleteBaseline(baseline, stillUnread, t.builtIn().Revision())
 	forgetRemovedExtra(extended, after, live, unread)
 	forgetOverwritten(u.Subject, Subject{Resource: after}.Extended(extended))
 }

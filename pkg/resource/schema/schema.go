@@ -60,7 +60,9 @@ type Property struct {
 // Definition is a named object type: its properties and which of them must be given.
 type Definition struct {
 	Properties map[string]*Property `json:"p"`
-	Required   []string             `json:"q,omitempty"`
+	// Added has the top-level properties that refreshes of the index have added, each with the type's revision that first had it.
+	Added    map[string]int `json:"ad,omitempty"`
+	Required []string       `json:"q,omitempty"`
 	// Open is true if unknown properties are allowed.
 	Open bool `json:"o,omitempty"`
 }
