@@ -48,10 +48,10 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 	}
 	defer b.close(&err)
 	if b.plane.Capabilities().Reports != nil {
-		address := addrs.InCommand(addrs.StackRef{Account: b.selector.Scope.Account, Region: b.selector.Scope.Region, Name: stack})
+		ref := addrs.StackRef{Account: b.selector.Scope.Account, Region: b.selector.Scope.Region, Name: stack}
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "state show reads the state bucket, which callers of a control plane can't read",
-			Next: "Run `slipway state browse " + address + " resources`, which asks the control plane and needs a rule with the command state-pull. " +
+			Next: "Run `slipway state browse " + addrs.InCommand(ref) + " resources`, which asks the control plane and needs a rule with the command state-pull. " +
 				"If you have permissions for the state bucket, add --direct instead.",
 		}}
 	}

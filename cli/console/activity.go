@@ -273,7 +273,8 @@ func (a *activity) byStack(only *addrs.StackRef) map[addrs.StackRef]*history {
 			if only != nil && isWithin(check.Stack, *only) {
 				outer = *only
 			}
-			if s := of(outer); outer == check.Stack {
+			s := of(outer)
+			if outer == check.Stack {
 				s.ownChecks = append(s.ownChecks, check)
 			} else {
 				s.nestedChecks = append(s.nestedChecks, check)

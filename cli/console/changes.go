@@ -154,7 +154,8 @@ func (l *changeList) addMoves(ctx context.Context) error {
 	seen := map[[2]resourceKey]bool{}
 	for _, run := range runs {
 		for _, e := range run.Moves {
-			from, to := runlog.StackOf(e), runlog.StackOf(e)
+			from := runlog.StackOf(e)
+			to := runlog.StackOf(e)
 			from.Name, to.Name = e.Move.From.Stack, e.Move.To.Stack
 			key := [2]resourceKey{{from, e.Move.From.LogicalID}, {to, e.Move.To.LogicalID}}
 			concerns := top.Stack.Name == "" || isWithin(from, top.Stack) || isWithin(to, top.Stack)

@@ -232,9 +232,11 @@ func isAttemptedCheck(h runlog.Header) bool {
 
 // lastCheck returns the runs of the stack's last drift check. The stack's own run comes first, followed by the runs of its nested stacks.
 func (s *history) lastCheck() []runlog.Header {
-	own, nested := first(s.own, isAttemptedCheck), s.nested
+	own := first(s.own, isAttemptedCheck)
+	nested := s.nested
 	if len(s.ownChecks) > 0 && (own == nil || newestFirst(s.ownChecks[0], *own) < 0) {
-		own, nested = &s.ownChecks[0], s.nestedChecks
+		own = &s.ownChecks[0]
+		nested = s.nestedChecks
 	}
 	if own == nil || s.destroyedSince(*own) {
 		return nil

@@ -42,7 +42,7 @@ var readNames = []string{
 	// a value of a saved plan, which is never reworded
 	"planview.access",
 	// a rollout's reason, which is a code
-	"durable.auditOfRevert", "durable.causeOf", "eventlog.HasReason", "spec.Code", "views.flowDiagnostic",
+	"durable.auditOfRevert", "durable.causeOf", "eventlog.HasReason", "eventlog.codeOf", "spec.Code", "views.flowDiagnostic",
 	// the same message
 	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "executor.reportWait", "secrets.changeProgress",
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -42,7 +43,7 @@ func (d Admitter) recordRefusal(ctx context.Context, key string, refusal diag.Di
 		return recording{}, unlessRefusal(err)
 	}
 
-	req := request.Request{Submitted: request.Submitted{Caller: sender.Caller(m.Caller), CreatedAt: d.Engine.Runs.Clock.Now().UTC()}}
+	req := submit.Desk{Engine: d.Engine.Runs}.WithoutStacks(run.Submission{Caller: sender.Caller(m.Caller)})
 	switch {
 	case m.Query != "":
 		return recording{}, nil

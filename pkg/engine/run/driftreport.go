@@ -34,7 +34,9 @@ func (e *Engine) reportDrift(ctx context.Context, req request.Request, found *pl
 	runID := req.RunID
 	for i := range found.Events {
 		ev := &found.Events[i]
-		ev.RunID, ev.Root, ev.Command = runID, runID, req.Command
+		ev.RunID = runID
+		ev.Root = runID
+		ev.Command = req.Command
 	}
 	e.events().Write(ctx, found.Events...)
 

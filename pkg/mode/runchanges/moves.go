@@ -58,7 +58,8 @@ func (s *search) readMoves(ctx context.Context) error {
 func (s *search) followMoves() map[string][]Resource {
 	found := map[string][]Resource{}
 	for _, e := range s.moves {
-		from, to := keyOf(e, e.Move.From), keyOf(e, e.Move.To)
+		from := keyOf(e, e.Move.From)
+		to := keyOf(e, e.Move.To)
 		has := func(key resourceKey) bool {
 			m, matched := s.matched[key]
 			return matched && (m.until.IsZero() || e.Time.Before(m.until))

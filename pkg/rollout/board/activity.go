@@ -47,7 +47,7 @@ func (r *reader) activities(f followed, columns []*column, newest bool) map[stri
 		case a.Standing == standing.Refused && eventlog.HasReason(f.summary.Failure, codes.Frozen):
 			a.Frozen = r.Freezes.Match(r.Principal, stacks, r.Now) != nil
 			if !a.Frozen && newest && f.summary.Over() && r.Now.Sub(f.summary.FinishedAt) < r.RetryTime {
-				a.Next = retryCommand(f.ID)
+				a.Next = "slipway rollout retry " + f.ID
 			}
 		case a.Approval != nil && a.Approval.Rollout != "":
 			a.Frozen = f.heldBack

@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 )
-
-func retryCommand(id string) string { return "slipway rollout retry " + id }
 
 // checkRetries takes back the advice to retry a rollout where that would be refused, or would fail as stale. The check reads the states of
 // the rollout's stacks, so it comes last, when the freezes and the newer deploys have ruled out most retries.
@@ -17,7 +16,7 @@ func (r *reader) checkRetries(ctx context.Context, b Board) error {
 		for _, app := range t.Apps {
 			for _, cell := range app.Cells {
 				for i, a := range cell.Activity {
-					if a.Next == retryCommand(a.Rollout) {
+					if a.Standing == standing.Refused && a.Next != "" {
 						advised = append(advised, &cell.Activity[i])
 					}
 				}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
@@ -38,7 +37,7 @@ func (e *Engine) cannotRetry(ctx context.Context, id string) (*diag.Diagnostic, 
 	}
 
 	why := &diag.Diagnostic{Severity: diag.Error, Code: "retry_refused", Summary: "a retry of rollout " + id + " would fail", Detail: first.Message}
-	if !strings.HasSuffix(first.Reason, ".stale") {
+	if first.Code() != "stale" {
 		why.Next = spec.StartNew // The message of a stale failure has its own advice.
 	}
 	return why, nil

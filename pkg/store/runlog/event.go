@@ -102,7 +102,7 @@ type Event struct {
 	// Requests are the last requests to AWS of the attempt that ended with Error.
 	Requests []requestlog.Request `json:"requests,omitempty"`
 	// Overwritten names the properties whose live values an update has overwritten, and that its rollback restores. Reverted names those
-	// whose drift it has reverted under --on-drift, which no rollback undoes. Both are set on RESOURCE_SUCCEEDED.
+	// whose drift it has reverted under --on-drift, which no rollback brings back. Both are set on RESOURCE_SUCCEEDED.
 	Overwritten []string `json:"overwritten,omitempty"`
 	Reverted    []string `json:"reverted,omitempty"`
 	// Move is set if the resource has got another address in the state. Releases up to 0.11.0 have not set it.

@@ -279,7 +279,9 @@ func (c *checkedStack) completeEvents() []runlog.Event {
 	for i := range events {
 		e := &events[i]
 		e.ID = runlog.EventID(0, subject, e.Type, i)
-		e.Stack, e.Account, e.Region = c.ref.Name, c.ref.Account, c.ref.Region
+		e.Stack = c.ref.Name
+		e.Account = c.ref.Account
+		e.Region = c.ref.Region
 	}
 	return events
 }

@@ -239,7 +239,8 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 		e := m.edit()
 		e.ToPath = r.declared(m.to).DisplayPath()
 		report.Edits = append(report.Edits, e)
-		from, to := m.from.deployed(), r.declared(m.to)
+		from := m.from.deployed()
+		to := r.declared(m.to)
 		m.from.stack.EmitMove(e, from, to)
 		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)

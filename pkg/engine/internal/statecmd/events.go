@@ -84,8 +84,12 @@ func (s *Session) gatherMoves(st *Stack) {
 		ev := runstore.RunEvent(s.header, 0, runlog.Moved)
 		ev.ID = runlog.EventID(0, "move-"+runstore.Digest(runstore.StackID(st.StackRef), to.LogicalID)[:12], runlog.Moved, 0)
 		ev.Time = queued.Time
-		ev.Stack, ev.Account, ev.Region = st.Name, st.Account, st.Region
-		ev.LogicalID, ev.ResourceType, ev.ConstructPath = to.LogicalID, queued.ResourceType, to.ConstructPath
+		ev.Stack = st.Name
+		ev.Account = st.Account
+		ev.Region = st.Region
+		ev.LogicalID = to.LogicalID
+		ev.ResourceType = queued.ResourceType
+		ev.ConstructPath = to.ConstructPath
 		ev.Action = tasks.Moved
 		ev.Move = queued.Move
 		s.file.Events = append(s.file.Events, ev)
