@@ -188,7 +188,7 @@ func (f followed) noteFailure(found map[string]Activity) {
 // failedFor returns the line of a step that has failed for a reason.
 func (f followed) failedFor(reason string) Activity {
 	a := Activity{Standing: eventlog.StandingOfReason(reason)}
-	if reason == f.summary.Failure.Reason {
+	if failure := f.summary.Failure; failure != nil && reason == failure.Reason { // `slipway rollout revert` has no steps.
 		a.Standing = eventlog.StandingOfFailure(f.summary)
 	}
 

@@ -360,3 +360,20 @@ func TestACellLinksToTheRetryThatHasDeployedItsVersion(t *testing.T) {
 		t.Errorf("the cell has %+v, want %+v", got, want)
 	}
 }
+
+func TestARevertThatHasFailedInOnePlaceAndGoesOnIsOnTheBoard(t *testing.T) {
+	log := eventlog.Log{Store: &memory.RunLog{}}
+	production := eventlog.Environment{Name: "production", Stacks: []addrs.StackRef{{Account: "production", Name: "Api"}}}
+	err := log.Append(t.Context(), "2",
+		eventlog.Event{Number: 1, Time: now, Type: eventlog.Started, Sequence: "2", Environments: []eventlog.Environment{production}},
+		eventlog.Event{Number: 2, Time: now, Type: eventlog.RevertFailed, Data: rollout.Data{Environment: "production", Reason: spec.ReasonPrefix + "run_failed"}},
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	api := stack("production", "Api", deployed.Record{Has: byRollout("1"), Environment: "production"})
+	b := read(t, Source{Log: log, Stacks: []deployed.Stack{api}})
+
+	wantCells(t, b, "[Api] production: c1 | a revert has failed")
+}
