@@ -116,9 +116,10 @@ func (rc rolloutClient) showSlowOperations(ctx context.Context, r *views.Rollout
 // continue without them. For a failed rollout, it adds why a retry would be in vain.
 func (rc rolloutClient) offerPlans(ctx context.Context, r *views.RolloutDocument) {
 	if !rc.json && r.CanBeRetried() {
-		// Showing a rollout needs no admission rule, so the advice to retry stays if the query fails.
-		review, _ := rc.plane.Capabilities().RolloutQueries.Plans(ctx, r.ID)
+		// Showing a rollout needs no admission rule, so a query that fails is ignored.
+		review, err := rc.plane.Capabilities().RolloutQueries.Plans(ctx, r.ID)
 		r.CannotRetry = review.CannotRetry
+		r.RetryChecked = err == nil
 	}
 
 	if err := readPlans(ctx, rc.plane, r); err != nil {

@@ -38,8 +38,9 @@ type RolloutDocument struct {
 	Events   []eventlog.Event `json:"events"`
 	// Simulated is true in the sandbox.
 	Simulated bool `json:"simulated,omitempty"`
-	// CannotRetry takes the place of the advice to retry a failed rollout.
-	CannotRetry *diag.Diagnostic `json:"-"`
+	// CannotRetry takes the place of the advice to retry a failed rollout. RetryChecked is false if that could not be asked for.
+	CannotRetry  *diag.Diagnostic `json:"-"`
+	RetryChecked bool             `json:"-"`
 }
 
 // AlarmDocument is the JSON form of a simulated CloudWatch alarm, with the alarm state that the user has set.
@@ -279,23 +280,30 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	if eventlog.StandingOf(r.Summary) == standing.Cancelled && lastWord(r.Failure.StepType) == "deploy" {
 		s.Notice("The cancelled deploy may have updated a stack in part. `slipway rollback STACK` rolls that back, and `slipway rollout revert ENVIRONMENT` returns all stacks.")
 	}
-	switch {
-	case !reverted || !r.CanBeRetried():
-	case r.CannotRetry != nil:
-		why := *r.CannotRetry
-		why.Severity = diag.Warning
-		s.Diagnostics(diag.Diagnostics{why})
-	default:
-		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
+	if reverted && r.CanBeRetried() {
+		s.adviseOnRetry(r)
 	}
 	s.Text("Rollout %s: %s", r.ID, r.statusSentence())
 	return nil
 }
 
+// adviseOnRetry prints the command that retries a failed rollout, or why that would be in vain.
+func (s *Streams) adviseOnRetry(r *RolloutDocument) {
+	switch {
+	case r.CannotRetry == nil && !r.RetryChecked && eventlog.HasReason(r.Failure, "stale"): // Most of these stay stale.
+	case r.CannotRetry == nil:
+		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
+	case !strings.Contains(r.Failure.Error, r.CannotRetry.Detail):
+		why := *r.CannotRetry
+		why.Severity = diag.Warning
+		s.Diagnostics(diag.Diagnostics{why})
+	}
+}
+
 // CanBeRetried reports whether a failed rollout is worth retrying. Its first step must have started, and its error must be one that might
 // not occur again.
 func (r *RolloutDocument) CanBeRetried() bool {
-	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", codes.Superseded, "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
+	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{codes.Superseded, "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!eventlog.NeedsNewRollout(r.Events) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
 }

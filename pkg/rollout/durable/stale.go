@@ -234,8 +234,8 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 		next = "Reject the request. `slipway runs show " + f.order.ID + "` then says how to go on."
 	case newer:
 		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
-	default:
-		next = "`slipway rollout retry " + f.order.ID + "` asks for an approval of the new plan."
+	default: // The message is stored, so the command is left to the views, which know whether it still works.
+		next = "A retry asks for an approval of the new plan."
 	}
 	return spec.Failf("stale", "the rollout is stale: %s. %s", fmt.Sprintf(format, args...), next)
 }
