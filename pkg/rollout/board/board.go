@@ -52,7 +52,7 @@ type Table struct {
 type App struct {
 	// Stacks are the sorted names of the app's stacks in all environments.
 	Stacks []string `json:"stacks"`
-	// Place has the accounts and regions of the stacks. It is set only if another row has the same names.
+	// Place has the accounts and regions of the stacks. It is set only if another row has one of these names.
 	Place string `json:"place,omitempty"`
 	// Cells has one element for each of the table's environments.
 	Cells []Cell `json:"cells"`

@@ -3,7 +3,6 @@ package board
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -27,7 +26,9 @@ func (r *reader) board(apps []*app) Board {
 			continue
 		}
 		shown = append(shown, columns...)
-		rowsNamed[strings.Join(row.Stacks, " ")]++
+		for _, name := range row.Stacks {
+			rowsNamed[name]++
+		}
 
 		names := collections.Map(columns, func(c *column) string { return c.name })
 		i := slices.IndexFunc(b.Tables, func(t Table) bool { return slices.Equal(t.Environments, names) })
@@ -41,7 +42,7 @@ func (r *reader) board(apps []*app) Board {
 	byStacks := func(a, b App) int { return cmp.Or(slices.Compare(a.Stacks, b.Stacks), cmp.Compare(a.Place, b.Place)) }
 	for _, t := range b.Tables {
 		for i, row := range t.Apps {
-			if rowsNamed[strings.Join(row.Stacks, " ")] == 1 {
+			if !slices.ContainsFunc(row.Stacks, func(name string) bool { return rowsNamed[name] > 1 }) {
 				t.Apps[i].Place = ""
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
@@ -18,16 +19,32 @@ func (e *Engine) cannotRetry(ctx context.Context, id string) (*diag.Diagnostic, 
 	// With the ID of the failed rollout, the advice of a stale failure names a rollout that exists.
 	retry := &spec.Order{ID: id, CreatedAt: e.now(), Retry: &spec.Retry{Of: id}}
 	err := e.prepareRetry(ctx, retry)
-	if refusal, refused := errors.AsType[diag.Diagnostics](err); refused {
-		return &refusal[0], nil
-	}
-	if err != nil {
+	refusal, refused := errors.AsType[diag.Diagnostics](err)
+	if err != nil && !refused {
 		return nil, err
 	}
 
+	// The other reasons advise --allow-stale, which does not help a step that would test another version.
 	f := freshness{Engine: e, order: retry, j: &replayLog{}}
-	failures, err := parallel.Map(retry.Targets(), func(t spec.Target) (*spec.Failure, error) {
-		err := f.checkRetry(ctx, t)
+	why, err := f.firstFailure(firstTested, func(stack addrs.StackRef) error { return f.checkStillAt(ctx, stack) })
+	switch {
+	case why != nil || err != nil:
+		return why, err
+	case refused:
+		return &refusal[0], nil
+	}
+
+	return f.firstFailure(firstChanged, func(stack addrs.StackRef) error {
+		_, err := f.check(ctx, stack, nil)
+		return err
+	})
+}
+
+// firstFailure checks the stacks of a retry that have the given first use, and describes the first *spec.Failure.
+func (f freshness) firstFailure(use firstUse, check func(addrs.StackRef) error) (*diag.Diagnostic, error) {
+	targets := slices.DeleteFunc(f.order.Targets(), func(t spec.Target) bool { return firstUseOf(f.order, t) != use })
+	failures, err := parallel.Map(targets, func(t spec.Target) (*spec.Failure, error) {
+		err := check(t.Place)
 		failure, _ := errors.AsType[*spec.Failure](err)
 		return failure, unlessFailure(err)
 	})
@@ -36,25 +53,33 @@ func (e *Engine) cannotRetry(ctx context.Context, id string) (*diag.Diagnostic, 
 		return nil, err
 	}
 
-	why := &diag.Diagnostic{Severity: diag.Error, Code: "retry_refused", Summary: "a retry of rollout " + id + " would fail", Detail: first.Message}
+	why := &diag.Diagnostic{Severity: diag.Error, Code: "retry_refused", Summary: "a retry of rollout " + f.order.ID + " would fail", Detail: first.Message}
 	if first.Code() != "stale" {
 		why.Next = spec.StartNew // The message of a stale failure has its own advice.
 	}
 	return why, nil
 }
 
-// checkRetry makes the check of the first of a retry's steps that deploys or tests a stack.
-func (f freshness) checkRetry(ctx context.Context, t spec.Target) error {
+// firstUse is what a retry first does with a stack.
+type firstUse int
+
+const (
+	notUsed firstUse = iota
+	firstChanged
+	// firstTested means that a step tests the version that the failed rollout has deployed.
+	firstTested
+)
+
+func firstUseOf(retry *spec.Order, t spec.Target) firstUse {
 	tests := []string{rollout.StacksSteps + "bake", rollout.StacksSteps + "probe", rollout.StacksSteps + "smoke"}
-	for _, s := range f.order.Steps() {
+	for _, s := range retry.Steps() {
 		switch {
-		case s.Position[0] < f.order.Start.FirstStep || !s.Covers(t):
+		case s.Position[0] < retry.Start.FirstStep || !s.Covers(t):
 		case s.Type == spec.DeployType || s.Type == spec.DestroyType:
-			_, err := f.check(ctx, t.Place, nil)
-			return err
-		case slices.Contains(tests, s.Type) && f.order.DeploysBefore(s.Position, t):
-			return f.checkStillAt(ctx, t.Place)
+			return firstChanged
+		case slices.Contains(tests, s.Type) && retry.DeploysBefore(s.Position, t):
+			return firstTested
 		}
 	}
-	return nil
+	return notUsed
 }

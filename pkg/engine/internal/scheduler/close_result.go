@@ -81,7 +81,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	h.Counts = counts
 	if h.Provenance != nil {
 		h.Footprint.FoundETag = file.FoundETag
-		h.Footprint.Operated = len(ops) > 0
+		h.Footprint.Operated = hasBegunAny(ops)
 	}
 
 	interrupted := runstore.Stopped(first) && h.Status == runlog.StatusSettling && plan.Phase(h.Phase) != plan.PhaseRollback
@@ -90,6 +90,17 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	}
 	h.DeletedData = h.Command == runlog.CommandDeploy && hasDeletedData(file.Plan, ops)
 	return result
+}
+
+// hasBegunAny reports whether a run has begun an operation. A cancellation also records the operations whose first attempt it prevents.
+func hasBegunAny(ops map[string]runlog.Op) bool {
+	for _, op := range ops {
+		prevented := op.Status == runlog.OpSkipped && op.Code == codes.Cancelled && op.Attempt <= 1
+		if !prevented {
+			return true
+		}
+	}
+	return false
 }
 
 // failureOf returns the failure of a run that an operation has caused. onlyStopped is true if the real cause is in another run.
