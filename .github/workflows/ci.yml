@@ -95,6 +95,7 @@ jobs:
           - sim-merges
           - sim-freezes
           - walks
+          - plane-walks
           - sim-mutants
           - mutants
           - fuzz FUZZTIME=5m
