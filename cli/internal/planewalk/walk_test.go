@@ -40,6 +40,7 @@ var regressionSeeds = []uint64{
 	5102, // A refused retry advised --allow-stale, although its bake would have tested a hotfix.
 	5110, // Two rows had a stack of one name, and neither said where it is.
 	5161, // A deploy that was cancelled before its first operation marked the stack as incomplete.
+	7299, // A stale rollout advised a retry while its revert was still open.
 }
 
 func TestMain(m *testing.M) {

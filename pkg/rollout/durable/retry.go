@@ -25,7 +25,7 @@ func (e *Engine) cannotRetry(ctx context.Context, id string) (*diag.Diagnostic, 
 	}
 
 	// The other reasons advise --allow-stale, which does not help a step that would test another version.
-	f := freshness{Engine: e, order: retry, j: &replayLog{}}
+	f := freshness{Engine: e, order: retry, j: &replayLog{}, beforeRetry: true}
 	why, err := f.firstFailure(firstTested, func(stack addrs.StackRef) error { return f.checkStillAt(ctx, stack) })
 	switch {
 	case why != nil || err != nil:

@@ -149,6 +149,8 @@ type freshness struct {
 	j     *replayLog
 	// inReview is true if the failure is only shown to an approver. The rollout still waits, and so can't be retried yet.
 	inReview bool
+	// beforeRetry is true if the rollout has ended, and the failure is that which a retry would have.
+	beforeRetry bool
 }
 
 func (t *turn) freshness() freshness { return freshness{Engine: t.Engine, order: t.order, j: t.j} }
@@ -232,9 +234,11 @@ func (f freshness) stale(newer bool, format string, args ...any) error {
 	case f.order.Legacy:
 	case f.inReview:
 		next = "Reject the request. `slipway runs show " + f.order.ID + "` then says how to go on."
-	case newer:
+	case newer && f.beforeRetry:
 		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
-	default: // The message is stored, so the command is left to the views, which know whether it still works.
+	case newer: // The message is stored, so the command is left to the views, which know whether it works now.
+		next = "Start a new rollout, or overwrite that in a retry with --allow-stale."
+	default:
 		next = "A retry asks for an approval of the new plan."
 	}
 	return spec.Failf("stale", "the rollout is stale: %s. %s", fmt.Sprintf(format, args...), next)
