@@ -116,7 +116,7 @@ jobs:
             **/testdata/fuzz
             **/testdata/rapid
 
-  # The README's two commands, with the oldest versions that it names and with the tools of macOS.
+  # The README's two commands, with the tools of macOS.
   readme:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: macos-latest
@@ -128,8 +128,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/setup
-        with:
-          node-version: "20"
       - run: /usr/bin/make ${{ matrix.target }}
 
   images:
@@ -190,7 +188,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24 # Trusted publishing needs npm 11.5.1.
+          node-version: 26
           registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@v5
         with:

@@ -13,8 +13,8 @@ for program in go node npm "$python"; do
 		exit 1
 	fi
 done
-if ! "$python" -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then
-	echo "The demo needs Python 3.11 or newer with its module venv, which is the package python3-venv on Debian and Ubuntu." >&2
+if ! "$python" -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null; then
+	echo "The demo needs Python 3.15 or newer with its module venv, which is the package python3-venv on Debian and Ubuntu." >&2
 	exit 1
 fi
 

@@ -5,7 +5,7 @@
 # A fork's own pipeline can't assume the role. Never run a fork's pipeline in this project, because it can change this file.
 .preview: &preview
   stage: deploy
-  image: node:22
+  image: node:26
   id_tokens:
     ID_TOKEN: {aud: sts.amazonaws.com}
   before_script:

@@ -13,7 +13,7 @@ workflow:
 
 .slipway: &slipway
   stage: deploy
-  image: node:22
+  image: node:26
   id_tokens:
     ID_TOKEN: {aud: sts.amazonaws.com}
   before_script:

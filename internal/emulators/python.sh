@@ -2,13 +2,13 @@
 # Makes internal/emulators/.venv a link to the Python environment of the emulators. With an argument it does so for the requirements.txt of
 # that folder. All clones share the environments, which are in the user's cache: one for each Python and set of pinned versions.
 #
-#   PYTHON  the Python to create it with (3.11 or newer), default python3
+#   PYTHON  the Python to create it with (3.15 or newer), default python3
 set -eu
 
 here=$(cd "${1:-$(dirname "$0")}" && pwd)
 python=${PYTHON:-python3}
-if ! "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
-	echo "This needs Python 3.11 or newer. Name one with PYTHON=PROGRAM." >&2
+if ! "$python" -c 'import sys; sys.exit(sys.version_info < (3, 15))'; then
+	echo "This needs Python 3.15 or newer. Name one with PYTHON=PROGRAM." >&2
 	exit 1
 fi
 key=$("$python" -c 'import hashlib, sys; print(hashlib.sha256((sys.base_prefix + sys.version + sys.stdin.read()).encode()).hexdigest()[:16])' <"$here/requirements.txt")

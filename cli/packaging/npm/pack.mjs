@@ -69,7 +69,7 @@ function launcherPackage(parts, source) {
     manifest: {
       description: "Deploys AWS CDK apps without CloudFormation",
       bin: { slipway: "launcher.cjs" },
-      engines: { node: ">=20" },
+      engines: { node: ">=26" },
       optionalDependencies: Object.fromEntries(parts.map((part) => [`${scope}/${part.name}`, source(part)])),
     },
     files: { "launcher.cjs": join(here, "launcher.cjs"), "README.md": join(here, "../../../README.md") },

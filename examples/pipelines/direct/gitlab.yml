@@ -10,7 +10,7 @@ variables:
 
 deploy:
   stage: deploy
-  image: node:22
+  image: node:26
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   # The ID token lasts as long as the job may, and a deploy may wait three hours for an ECS service before it rolls back.
