@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 )
@@ -140,14 +141,19 @@ func (rc rolloutClient) show(ctx context.Context, r *views.RolloutDocument) erro
 	return rc.streams.Rollout(r, rc.json)
 }
 
-// noteFreeze sets r.Actions if a freeze would refuse the approval that a run of the rollout waits for. Showing a rollout needs no
-// admission rule, so a query that fails is ignored.
+// noteFreeze sets r.Actions if a freeze would refuse the approval that a run of the rollout waits for.
 func (rc rolloutClient) noteFreeze(ctx context.Context, r *views.RolloutDocument) {
 	pending := eventlog.PendingOf(r.Summary)
 	if pending == nil || pending.Run == "" {
 		return
 	}
 
-	_, warnings, _ := runchanges.Waiting(ctx, rc.plane, pending.Run)
-	r.Actions = standing.OnlyReject(slices.DeleteFunc(warnings, func(d diag.Diagnostic) bool { return d.Code != codes.ApprovalFrozen }))
+	r.Actions = standing.OnlyReject(freezeOfApproval(ctx, rc.plane, pending.Run))
+}
+
+// freezeOfApproval returns the warning of a freeze that would refuse the approval of a waiting run. Watching a run needs no admission rule,
+// so a query that fails is ignored.
+func freezeOfApproval(ctx context.Context, p plane.Plane, runID string) diag.Diagnostics {
+	_, warnings, _ := runchanges.Waiting(ctx, p, runID)
+	return slices.DeleteFunc(warnings, func(d diag.Diagnostic) bool { return d.Code != codes.ApprovalFrozen })
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/standing"
+	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -90,6 +92,10 @@ func runRunsWatch(ctx context.Context, inv *invocation, f *runsWatchFlags, args 
 	if err != nil {
 		return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
 	}
+	if pending := standing.PendingOf(timeline.WaitingRun(h, family)); pending != nil {
+		inv.Streams.Diagnostics(freezeOfApproval(ctx, b.plane, pending.Run))
+	}
+
 	pr := newProgress(b, "Run "+h.RunID, views.Expectation{})
 	views.SetStacks(pr.view, runlog.StacksOf(family))
 	root, err := watch(ctx, readOnlyPlane{b.plane, inv.Streams}, pr.follower, h.RunID)

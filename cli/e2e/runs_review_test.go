@@ -257,6 +257,9 @@ func TestRunsShowAdvisesNoApprovalDuringAFreeze(t *testing.T) {
 		if shown := u.run("runs show "+id, "frozen", "winter"); strings.Contains(shown, "runs approve") {
 			t.Errorf("an approval is advised during the freeze:\n%s", shown)
 		}
+		if _, _, watched := u.try("runs watch " + id); !strings.Contains(watched, "winter") {
+			t.Errorf("runs watch does not name the freeze:\n%s", watched)
+		}
 
 		store("")
 		u.run("runs show "+id, "runs approve")

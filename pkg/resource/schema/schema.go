@@ -60,9 +60,7 @@ type Property struct {
 // Definition is a named object type: its properties and which of them must be given.
 type Definition struct {
 	Properties map[string]*Property `json:"p"`
-	// Added has the top-level properties that refreshes of the index have added, each with the type's revision that first had it.
-	Added    map[string]int `json:"ad,omitempty"`
-	Required []string       `json:"q,omitempty"`
+	Required   []string             `json:"q,omitempty"`
 	// Open is true if unknown properties are allowed.
 	Open bool `json:"o,omitempty"`
 }
@@ -74,6 +72,8 @@ type Type struct {
 	// Definition holds the properties a template may set.
 	Definition
 	Definitions map[string]*Definition `json:"d,omitempty"`
+	// Added has the top-level properties that refreshes of the index have added, each with the type's revision that first had it.
+	Added map[string]int `json:"ad,omitempty"`
 	// Attributes holds the attributes that Fn::GetAtt can read, keyed by dotted name.
 	Attributes map[string]*Property `json:"at,omitempty"`
 	// PropertiesReadable is true if Fn::GetAtt can also read every property.

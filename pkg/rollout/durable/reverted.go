@@ -48,6 +48,6 @@ func (t *turn) checkConfirmed(ctx context.Context, request rollout.Data, d *spec
 	if err != nil || len(reverted) == 0 {
 		return err
 	}
-	return spec.Failf("stale", "the rollout is stale: %s Start a new rollout, or run `slipway rollout retry %s --allow-stale` and approve that with --allow-stale.",
-		strings.Join(reverted, " "), t.order.ID)
+	return spec.Failf("stale", "the rollout is stale: %s Start a new rollout, or retry this one and approve the retry, both with --allow-stale.",
+		strings.Join(reverted, " "))
 }
