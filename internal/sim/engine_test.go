@@ -22,6 +22,7 @@ var notSimulated = map[string]string{
 	"Judge":          "no command has plan policies",
 	"CallerARN":      "the simulated command lines have no IAM identity",
 	"StateFormat":    "new stacks get the default format",
+	"StartRollout":   "no upload has a flow; package planewalk plays those",
 	"Closed":         "the simulated accounts behave like AWS, and not like the sandbox",
 }
 

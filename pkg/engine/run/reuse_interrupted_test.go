@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,6 +51,12 @@ func TestTheNextRollbackFinishesAKilledOne(t *testing.T) {
 		"a replacement, then a reuse": {"three", "two"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			// The state has one orphan for the store, so another retained replacement waits on the cleanup list.
+			others := 0
+			if slices.Contains(versions, "three") {
+				others = 1
+			}
+
 			var original string
 			atEveryWrite(t, func() (w *world, _ order) {
 				w, original = orphanedReplacement(t)
@@ -58,7 +65,7 @@ func TestTheNextRollbackFinishesAKilledOne(t *testing.T) {
 				}
 				return w, order{command: runlog.CommandRollback}
 			}, func(w *world) {
-				w.succeeded(w.rollback(), noJournal, hasNoReuses, awaits(0))
+				w.succeeded(w.rollback(), noJournal, hasNoReuses, orphans("Store"), awaits(others))
 				same(w, "the store", original, w.storeOf("App"))
 				w.hasProperty("Service", "DisplayName", "one")
 			})

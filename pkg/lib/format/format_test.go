@@ -66,7 +66,7 @@ func TestWhatIsReadAndWhatIsRefused(t *testing.T) {
 		{"a version that is none", `{"version":"two","name":"a"}`, "a.json can't be read: field version is not a valid version"},
 		{"a negative version", `{"version":-1,"name":"a"}`, "field version is not a valid version"},
 		{"a member of another kind", `{"version":1,"name":["secret"]}`, "a.json (format version 1) can't be read: field name is of the kind array and should be string"},
-		{"a member further down", `{"version":1,"name":"a","parts":[{"size":"secret"}]}`, "field parts.size is of the kind string and should be number"},
+		{"a member further down", `{"version":1,"name":"a","parts":[{"size":"secret"}]}`, "field parts.0.size is of the kind string and should be number"},
 		{"a truncated file", `{"version":1,"name":"a","par`, "a.json (format version 1) can't be read: it ends after 28 bytes"},
 		{"one that is cut within its version", `{"version":`, "it ends after 11 bytes"},
 		{"an empty file", "", "it is empty and not an object"},
