@@ -61,7 +61,7 @@ func link(text, url string) string {
 
 // writeTypes writes the page for users.
 func writeTypes(b *strings.Builder, coverage []sdk.Coverage) {
-	prose(b, fmt.Sprintf(`# Resource types
+	prose(b, fmt.Sprintf(`# Supported resource types
 
 Slipway deploys each resource type with a provider, and you can choose another one. ´slipway state show´ has each resource's provider under ´BY´.
 

@@ -31,8 +31,6 @@ var ecsTypes = []Facts{
 		Name:           NameRule{Property: "ServiceName", MaxLen: 255},
 		IDAttributes:   []string{"ServiceArn"},
 		UpdatedInPlace: []string{"DeploymentController", "DeploymentController/Type"},
-		// The ECS API has no such field.
-		Unsent: []string{"ServiceConnectConfiguration.ContainerConfigurations"},
 		Removals: []Removal{
 			{Source: compared("ecs", 1170), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker " +
 				"DeploymentConfiguration.MinimumHealthyPercent"},
@@ -69,8 +67,6 @@ var ecsTypes = []Facts{
 		SharesID:     true,
 		IDAttributes: []string{"TaskDefinitionArn"},
 		Access:       Access{Revisions: &Revisions{Name: "Family", ARN: "TaskDefinitionArn", Roles: []string{"TaskRoleArn", "ExecutionRoleArn"}}},
-		// The ECS API has no such field.
-		Unsent: []string{"ContainerDefinitions.ResourceRequirements.SharingStrategy"},
 		ComparedWith: []Source{
 			recorded("4df2823b", "cloudformation__ecs/deploy_ecs_task_definition_read_back_and_deregistered").about("its status after a delete"),
 		},

@@ -97,8 +97,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::VpcLattice::ServiceNetworkVpcAssociation", Exclusive: []string{"VpcIdentifier"}},
 	{Type: "AWS::WAFv2::LoggingConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
 	{
-		Type:   "AWS::WAFv2::WebACL",
-		Unsent: []string{"AssociationConfig.ChallengeJavascriptSdkInjection", "MonetizationConfig.ConnectedAccountConfigs"},
+		Type: "AWS::WAFv2::WebACL",
 		Removals: []Removal{{
 			Source: Source{
 				Documentation, "UpdateWebACL keeps an omitted ApplicationConfig", "https://docs.aws.amazon.com/waf/latest/APIReference/API_UpdateWebACL.html", true,
