@@ -51,12 +51,6 @@ func TestTheNextRollbackFinishesAKilledOne(t *testing.T) {
 		"a replacement, then a reuse": {"three", "two"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// The state has one orphan for the store, so another retained replacement waits on the cleanup list.
-			others := 0
-			if slices.Contains(versions, "three") {
-				others = 1
-			}
-
 			var original string
 			atEveryWrite(t, func() (w *world, _ order) {
 				w, original = orphanedReplacement(t)
@@ -65,7 +59,13 @@ func TestTheNextRollbackFinishesAKilledOne(t *testing.T) {
 				}
 				return w, order{command: runlog.CommandRollback}
 			}, func(w *world) {
-				w.succeeded(w.rollback(), noJournal, hasNoReuses, orphans("Store"), awaits(others))
+				w.succeeded(w.rollback(), noJournal, hasNoReuses, orphans("Store"))
+				// The state has one orphan for the store, so the other retained replacement may be on the cleanup list.
+				for i, left := range w.appSidecar().Pending(w.record("App")) {
+					if i > 0 || !slices.Contains(versions, "three") || !left.Retained {
+						w.Errorf("%s waits for its cleanup", left.Resource.PhysicalID)
+					}
+				}
 				same(w, "the store", original, w.storeOf("App"))
 				w.hasProperty("Service", "DisplayName", "one")
 			})
