@@ -58,6 +58,12 @@ EXPECTED = [
     ("hypercorn.asyncio", "serve", ["app", "config", "shutdown_trigger", "mode"]),
 ]
 
+# The module and name of each of MiniStack's delays that this script shortens.
+DELAYS = [
+    ("ministack.services.lambda_svc", "_LAMBDA_STATE_TRANSITION_DELAY"),
+    ("ministack.services.dynamodb", "_TTL_CHANGE_INTERVAL"),
+]
+
 # The longest that Lambda lets a function run, and time for a process to start, in seconds.
 PATIENCE = 900 + 60
 
@@ -78,9 +84,9 @@ def check():
                 wrong.append(f"{module}.{name} takes {has}, expected {parameters}")
         except (ImportError, AttributeError) as e:
             wrong.append(f"{module}.{name}: {e}")
-    delay = getattr(importlib.import_module("ministack.services.lambda_svc"), "_LAMBDA_STATE_TRANSITION_DELAY", None)
-    if not isinstance(delay, (int, float)):
-        wrong.append("ministack.services.lambda_svc._LAMBDA_STATE_TRANSITION_DELAY is no number")
+    for module, name in DELAYS:
+        if not isinstance(getattr(importlib.import_module(module), name, None), (int, float)):
+            wrong.append(f"{module}.{name} is not a number")
     if wrong:
         version = importlib.metadata.version("ministack")
         sys.exit(f"ministack {version} is not what internal/emulators/bridge/launch_ministack.py was written for:\n  " + "\n  ".join(wrong))
@@ -317,6 +323,8 @@ def main():
     services = importlib.import_module("ministack.services.lambda_svc")
     # MiniStack keeps every new and every changed function pending for half a second; the suites make hundreds.
     services._LAMBDA_STATE_TRANSITION_DELAY = float(os.environ.get("SLIPWAY_LAMBDA_PENDING_SECONDS", "0.05"))
+    # Like DynamoDB, MiniStack rejects a change of a table's TTL for an hour after the previous one. The suites can't wait that long.
+    vars(importlib.import_module("ministack.services.dynamodb"))["_TTL_CHANGE_INTERVAL"] = 0
     bridge = os.environ.get("SLIPWAY_BRIDGE")
     if bridge:
         run = executor(bridge.rstrip("/"), services)
