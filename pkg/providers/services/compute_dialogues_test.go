@@ -48,6 +48,19 @@ func TestNoServiceIsSentAnEmptyListOfSecurityGroups(t *testing.T) {
 		exchange{"ModifyVpcEndpoint", "AddSecurityGroupId.1=own RemoveSecurityGroupId.1=sg", ""}, endpoint, endpoint)
 }
 
+// The endpoint's subnet was swapped outside the template. Adding the declared one again would fail if both are in one Availability Zone.
+func TestAnUpdateOfAVPCEndpointLeavesItsUnchangedListsAlone(t *testing.T) {
+	endpoint := func(group string) exchange {
+		return exchange{"DescribeVpcEndpoints", "", "<R><vpcEndpointSet><item><state>available</state><subnetIdSet><item>other</item></subnetIdSet>" +
+			"<groupSet><item><groupId>" + group + "</groupId></item></groupSet></item></vpcEndpointSet></R>"}
+	}
+	req := updating("AWS::EC2::VPCEndpoint", "e",
+		`{"SubnetIds": ["declared"], "SecurityGroupIds": ["old"]}`, `{"SubnetIds": ["declared"], "SecurityGroupIds": ["new"]}`)
+
+	runScript(t, req, "", endpoint("old"),
+		exchange{"ModifyVpcEndpoint", "AddSecurityGroupId.1=new RemoveSecurityGroupId.1=old !AddSubnetId", ""}, endpoint("new"), endpoint("new"))
+}
+
 // The create fails because the name is taken, but no lookup finds a load balancer with that name. The provider then tries once more.
 // Recorded check: delete-load-balancer-name-and-arn-lookups-refused-then-reused
 func TestACreateIsRetriedOnceIfNoResourceHasTheTakenName(t *testing.T) {
