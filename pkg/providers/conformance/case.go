@@ -48,6 +48,9 @@ type Case struct {
 	Change map[string]any `json:"change"`
 	// Together lists properties that the test changes only with all the others, because the service rejects changing them alone.
 	Together []string `json:"together"`
+	// Irreversible lists the properties of Change that the service can't change back, such as a size that can only grow. The test does not
+	// revert them, except in a rollback, where the provider has to keep the new value.
+	Irreversible []string `json:"irreversible"`
 	// Faults is the name of the property that the fault injection tests update. It defaults to the first property in Change.
 	Faults string `json:"faults"`
 	// Removed has the expected live value of each optional property after its removal from the template. Null means that it is absent.

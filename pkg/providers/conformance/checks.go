@@ -144,17 +144,23 @@ func orFine(err error) error {
 
 // checkChange changes and reverts every mutable property, first alone and then all together. It also rolls the last change back.
 func (l *life) checkChange() error {
+	for _, name := range l.c.Irreversible {
+		if err := l.checkIrreversibleChange(name); err != nil {
+			return fmt.Errorf("changing %s: %w", name, err)
+		}
+	}
+
 	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
 	}
-	all := collections.Merge(l.c.Properties, l.c.Change)
+	reversible := collections.Omit(l.c.Change, l.c.Irreversible...)
 	initial, err := l.read(r.id, l.c.Properties)
 	if err != nil {
 		return err
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(l.c.Change)) {
+	for _, name := range slices.Sorted(maps.Keys(reversible)) {
 		if slices.Contains(l.c.Together, name) {
 			continue
 		}
@@ -165,14 +171,26 @@ func (l *life) checkChange() error {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}
 	}
-	if r, err = l.update(r, all); err != nil {
+	if r, err = l.update(r, collections.Merge(l.c.Properties, reversible)); err != nil {
 		return fmt.Errorf("changing everything: %w", err)
 	}
 	if r, err = l.update(r, l.c.Properties); err != nil {
 		return fmt.Errorf("changing everything back: %w", err)
 	}
-	if err := l.checkRollback(r, all, initial); err != nil {
+	if err := l.checkRollback(r, collections.Merge(l.c.Properties, l.c.Change), initial); err != nil {
 		return fmt.Errorf("rolling back: %w", err)
+	}
+	return l.remove(r)
+}
+
+// checkIrreversibleChange changes one property of Case.Irreversible. It uses a resource of its own, because the change stays.
+func (l *life) checkIrreversibleChange(name string) error {
+	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
+	if err != nil {
+		return err
+	}
+	if r, err = l.update(r, with(l.c.Properties, name, l.c.Change[name])); err != nil {
+		return err
 	}
 	return l.remove(r)
 }
@@ -512,6 +530,10 @@ func (l *life) checkCalls() error {
 			return err
 		}
 		r.properties = to
+		if slices.Contains(l.c.Irreversible, name) {
+			l.c.Properties = to
+			continue
+		}
 		if _, err := l.runStep(l.provider().Update, l.change(r, l.c.Properties)); err != nil && !notApplied(err) {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}

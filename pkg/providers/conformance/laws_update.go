@@ -33,6 +33,10 @@ func (a *audit) checkUpdates() error {
 		if err != nil {
 			return fmt.Errorf("changing %s: %w", name, err)
 		}
+		if slices.Contains(a.c.Irreversible, name) {
+			a.c.Properties = to
+			continue
+		}
 		if _, err := a.watch(name, a.c.Properties); err != nil {
 			return fmt.Errorf("changing %s back: %w", name, err)
 		}

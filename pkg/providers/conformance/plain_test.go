@@ -57,6 +57,7 @@ func plain(t *testing.T, cfg aws.Config) map[string]func(map[string]any) (string
 			return sdk.Err(client.DeleteDBProxy(t.Context(), &rds.DeleteDBProxyInput{DBProxyName: &name}))
 		}, err
 	}
+	maps.Copy(made, plainAPIGateway(t, cfg))
 	maps.Copy(made, plainNetwork(t, cfg))
 	maps.Copy(made, plainLambda(t, cfg))
 	maps.Copy(made, plainFlink(t, cfg))
