@@ -16,7 +16,7 @@ function fitted(text, size, cut) {
   if (!ruler) return text;
   ruler.font = `${size}px Inter, system-ui, sans-serif`;
   let shown = text;
-  for (let kept = Math.min(text.length, 40); kept > 1 && ruler.measureText(shown).width > card.width - indent - 6; ) shown = cut(--kept);
+  for (let kept = Math.min(text.length, 40); kept > 1 && ruler.measureText(shown).width > card.width - indent - 6;) shown = cut(--kept);
   return shown;
 }
 

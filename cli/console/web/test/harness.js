@@ -127,7 +127,7 @@ export async function unbroken(page) {
     const found = [...document.querySelectorAll("main, .list")].flatMap((e) =>
       e.scrollWidth > e.clientWidth ? `${e.scrollWidth} px wide` : [],
     );
-    for (const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); texts.nextNode(); ) {
+    for (const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); texts.nextNode();) {
       const parent = texts.currentNode.parentElement;
       if (!parent?.closest("td, th, .attention li") || parent.closest(".prose, .value, .plan")) continue;
       const range = document.createRange();
@@ -142,7 +142,7 @@ export async function unbroken(page) {
 /** Replaces the name of this machine's user, which pictures must not have. @param {Page} page */
 export function anonymize(page) {
   return page.evaluate((caller) => {
-    for (const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); texts.nextNode(); ) {
+    for (const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT); texts.nextNode();) {
       texts.currentNode.nodeValue = `${texts.currentNode.nodeValue}`.replace(caller, "user@host");
     }
   }, `${userInfo().username}@${hostname()}`);
