@@ -32,8 +32,12 @@ func (c *Call[C]) Emptied(property string) bool {
 }
 
 // Members compares a list property with the live list, and returns the items to add and to remove. It never removes items that were added
-// outside the template.
+// outside the template, and leaves the list alone if the property has not changed.
 func (c *Call[C]) Members(property string, live []string) (add, drop []string) {
+	if !c.Changed(property) {
+		return nil, nil
+	}
+
 	want := Texts(c.Properties[property])
 	gone := Without(Texts(c.Previous[property]), want)
 	return Without(want, live), Without(gone, Without(gone, live))

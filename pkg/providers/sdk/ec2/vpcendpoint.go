@@ -135,9 +135,6 @@ func putEndpoint(ctx context.Context, c *call) error {
 	live := endpointView.Of(c.Type, e).Properties
 	values := toAPIEnums(c.Changes(endpointSettings...))
 	for _, name := range endpointLists {
-		if !c.Changed(name) {
-			continue
-		}
 		add, drop := c.Members(name, sdk.Texts(live[name]))
 		if name == "SecurityGroupIds" && sdk.Dig(c.Properties[name], "0") != nil && sdk.Dig(c.Previous[name], "0") == nil {
 			// The template lists security groups for the first time. Remove all other groups, such as the VPC's default group that EC2
