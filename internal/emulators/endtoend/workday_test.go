@@ -46,7 +46,7 @@ func (c *company) workday() {
 	if _, err := lambda.NewFromConfig(c.configOf(c.dev)).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: &function, Payload: []byte("{}")}); err != nil {
 		t.Fatal(err)
 	}
-	if output := watch.await("connecting to", "Warning:"); !regexp.MustCompile(`\[web-shop-ann/Worker\].*connecting to db\.` + c.dev).MatchString(output) {
+	if output := watch.await("connecting to", "\nWarning:"); !regexp.MustCompile(`\[web-shop-ann/Worker\].*connecting to db\.` + c.dev).MatchString(output) {
 		t.Fatalf("the watch must show the value of the lookup in the function's log:\n%s", output)
 	}
 	watch.kill()
