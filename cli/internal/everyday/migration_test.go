@@ -30,9 +30,8 @@ import (
 
 // notHeld lists the apps that MiniStack's CloudFormation can't deploy, with a part of its error.
 var notHeld = map[string]string{
-	// MiniStack has no Application Auto Scaling.
-	"fargate-behind-balancer": "Unrecognized resource types: [AWS::ApplicationAutoScaling::",
-	"table-scaling":           "Unrecognized resource types: [AWS::ApplicationAutoScaling::",
+	// MiniStack's Application Auto Scaling supports only ECS.
+	"table-scaling": "Unsupported service namespace",
 	// Its VPCs have no IPv6 ranges.
 	"dual-stack-vpc": "AWS::EC2::VPCCidrBlock]",
 	// Its load balancers have no AddListenerCertificates.

@@ -162,7 +162,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		return h, nil // an earlier call has done everything else
 	}
 	recorded := e.startRecording(ctx, h)
-	defer recorded()
+	defer recorded() //nolint:errcheck // its warnings are added before the run is closed
 	var cleaning errgroup.Group
 	var warnings diag.Diagnostics
 	defer cleaning.Wait() //nolint:errcheck // its error is looked at before the run is closed

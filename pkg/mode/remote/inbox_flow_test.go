@@ -373,7 +373,7 @@ func TestACallerCannotActAsAnInbox(t *testing.T) {
 	p.must(err)
 
 	// The input of a rollout's execution names the inbox's key.
-	p.must(p.staging.StartExecution(p.ctx, "", []byte(`{"upload":"`+flowKey+`"}`)))
+	p.must(p.StartExecution(p.ctx, "", []byte(`{"upload":"`+flowKey+`"}`)))
 	receipt, err := eventlog.Log{Store: p.plane.Log()}.Receipt(p.ctx, flowKey)
 	p.must(err)
 	p.refused(receipt.Refusal, "not a valid rollout message")

@@ -13,11 +13,11 @@ func TestEachReasonForTheLevelStatefulIsNamed(t *testing.T) {
 		return []diff.Change{{LogicalID: "Orders", Type: "AWS::DynamoDB::Table", Action: action, Stateful: true, Retain: retain}}
 	}
 	for want, view := range map[string]plan.StackView{
-		"":                                        {Changes: []diff.Change{{LogicalID: "Topic", Type: "AWS::SNS::Topic", Action: diff.ActionDelete}}},
-		"Data/Orders is deleted":                  {Changes: table(diff.ActionDelete, false)},
-		"Data/Orders leaves its stack":            {Changes: table(diff.ActionDelete, true)},
-		"Data/Orders is replaced":                 {Changes: table(diff.ActionReplace, false)},
-		"stack Data is created a second time":     {Duplicate: true},
+		"":                                    {Changes: []diff.Change{{LogicalID: "Topic", Type: "AWS::SNS::Topic", Action: diff.ActionDelete}}},
+		"Data/Orders is deleted":              {Changes: table(diff.ActionDelete, false)},
+		"Data/Orders leaves its stack":        {Changes: table(diff.ActionDelete, true)},
+		"Data/Orders is replaced":             {Changes: table(diff.ActionReplace, false)},
+		"stack Data is created a second time": {Duplicate: true},
 		"stack Data starts empty in place of Old": {Predecessor: "Old"},
 		"stack Data can't be compared":            {Undecided: "it has a macro"},
 	} {

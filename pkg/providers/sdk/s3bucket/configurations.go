@@ -19,9 +19,9 @@ import (
 
 // renames maps the paths of template fields to their names in the S3 API, where the two differ.
 var renames = sdk.Renames{
-	"AccelerateConfiguration/AccelerationStatus":                                         "Status",
-	"BucketEncryption":                                                                   "ServerSideEncryptionConfiguration",
-	"BucketEncryption/ServerSideEncryptionConfiguration":                                 "Rules",
+	"AccelerateConfiguration/AccelerationStatus":         "Status",
+	"BucketEncryption":                                   "ServerSideEncryptionConfiguration",
+	"BucketEncryption/ServerSideEncryptionConfiguration": "Rules",
 	"BucketEncryption/ServerSideEncryptionConfiguration/*/ServerSideEncryptionByDefault": "ApplyServerSideEncryptionByDefault",
 	"CorsConfiguration/CorsRules/*/ExposedHeaders":                                       "ExposeHeaders",
 	"CorsConfiguration/CorsRules/*/MaxAge":                                               "MaxAgeSeconds",
