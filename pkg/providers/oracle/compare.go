@@ -104,8 +104,8 @@ var (
 	// and archives contain timestamps.
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
 	// random matches any value of 32 hex digits, which is the form of Slipway's tokens. It also matches the random parts of the host names,
-	// IDs and ARNs of load balancers, databases, distributions and Auto Scaling groups.
-	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
+	// IDs and ARNs of load balancers, databases, distributions, Auto Scaling groups and scaling policies.
+	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName|:resource/)|^[0-9a-f]{32}$`)
 	// secretSuffix matches the random end of a secret's ARN, after the secret's name has become a placeholder.
 	secretSuffix = regexp.MustCompile(`(:secret:<\w+>)-[A-Za-z0-9]{6}\b`)
 	timestamp    = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)

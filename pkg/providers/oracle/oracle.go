@@ -80,7 +80,6 @@ var unsupportedByEmulator = []string{
 	"AWS::EC2::EIP", "AWS::EC2::NatGateway", "AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroupIngress",
 	"AWS::EC2::FlowLog", "AWS::IAM::AccessKey", "AWS::IAM::Group", "AWS::WAFv2::WebACLAssociation",
 	"AWS::EC2::Instance", "AWS::EC2::NetworkAcl", "AWS::EC2::NetworkAclEntry", "AWS::EC2::Volume",
-	"AWS::ApplicationAutoScaling::ScalableTarget", "AWS::ApplicationAutoScaling::ScalingPolicy",
 	"AWS::CloudWatch::AnomalyDetector", "AWS::DAX::Cluster", "AWS::DMS::ReplicationInstance", "AWS::EC2::ClientVpnEndpoint",
 	"AWS::EC2::ClientVpnTargetNetworkAssociation", "AWS::EC2::NetworkInterfacePermission", "AWS::EC2::VPNGatewayRoutePropagation",
 	"AWS::ElasticLoadBalancingV2::ListenerCertificate", "AWS::Elasticsearch::Domain", "AWS::FSx::FileSystem", "AWS::IAM::UserToGroupAddition",
