@@ -16,7 +16,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
 
-	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -174,14 +173,25 @@ func (w *world) revert(p *remote.Plane) {
 	}
 }
 
-// follow starts a rollout, approves its plans, and returns when the rollout has ended. It keeps updating a CloudWatch alarm, so that the
-// rollout step that watches the alarm has to read the alarm's history.
+// flapAlarm returns a function that sets the alarm to OK and back to INSUFFICIENT_DATA. The router calls it before each read of the alarm.
+// The rollout step that watches the alarm therefore never sees data, but finds a recent transition and has to read the alarm's history.
+func flapAlarm(admin aws.Config) func(context.Context) error {
+	alarms := cwprovider.NewClient(admin)
+	return func(ctx context.Context) error {
+		for _, state := range []types.StateValue{types.StateValueOk, types.StateValueInsufficientData} {
+			in := &cloudwatch.SetAlarmStateInput{AlarmName: aws.String(alarm), StateValue: state, StateReason: aws.String("little traffic")}
+			if _, err := alarms.SetAlarmState(ctx, in); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
+// follow creates the alarm, starts a rollout, approves its plans, and returns when the rollout has ended.
 func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (s eventlog.Summary) {
 	ctx, rollouts := w.Context(), p.Capabilities().Rollouts
-	admin := emulators.Config(w.T)
-	admin.Region = region
-	alarms := cwprovider.NewClient(admin)
-	_, err := alarms.PutMetricAlarm(ctx, &cloudwatch.PutMetricAlarmInput{
+	_, err := cwprovider.NewClient(adminConfig(w.T)).PutMetricAlarm(ctx, &cloudwatch.PutMetricAlarmInput{
 		AlarmName: aws.String(alarm), Namespace: aws.String("jobs"), MetricName: aws.String("Errors"), Statistic: types.StatisticSum, Period: aws.Int32(60),
 		EvaluationPeriods: aws.Int32(1), Threshold: aws.Float64(0), ComparisonOperator: types.ComparisonOperatorGreaterThanThreshold,
 	})
@@ -192,10 +202,6 @@ func (w *world) follow(p *remote.Plane, o *spec.Order, asm *assembly.Assembly) (
 	}
 	w.must(rollouts.Begin(ctx, o, secrets, asm))
 	for open := true; open; time.Sleep(100 * time.Millisecond) {
-		_, err := alarms.SetAlarmState(ctx, &cloudwatch.SetAlarmStateInput{
-			AlarmName: aws.String(alarm), StateValue: types.StateValueInsufficientData, StateReason: aws.String("no traffic"),
-		})
-		w.must(err)
 		infos, err := w.rollouts.Engine.Runs.Objects.List(ctx, layout.RolloutFolder.Prefix()+"open/", objectstore.Bounds{})
 		w.must(err)
 		events, err := eventlog.Log{Store: p.Log()}.Events(ctx, o.ID, 0)

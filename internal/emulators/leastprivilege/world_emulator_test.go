@@ -88,13 +88,16 @@ type world struct {
 }
 
 // router sends Cloud Control calls to the sandbox, Lambda calls to the custom resource handler, and all other calls to the emulator. The
-// sandbox treats an access key as an account ID.
+// sandbox and the emulator treat an access key as an account ID, so the router replaces each key with the account. Otherwise S3 would deny
+// the requests that name the bucket's expected owner.
 type router struct {
 	next    http.RoundTripper
 	sandbox *url.URL
 	handler http.RoundTripper
 	// rollouts serves the invocations of the rollout function.
 	rollouts http.RoundTripper
+	// beforeAlarms runs before each DescribeAlarms request is sent.
+	beforeAlarms func(context.Context) error
 	// dropCreates makes the router drop the calls that create a resource.
 	dropCreates atomic.Bool
 }
@@ -133,22 +136,33 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 		req = req.Clone(req.Context())
 		req.Body = io.NopCloser(bytes.NewReader(body))
 	}
-	if ok && s.Service != "cloudcontrolapi" && strings.HasPrefix(s.AccessKey, "ASIA") {
-		// The emulator would treat the credentials of an assumed role as belonging to another account, so replace them.
-		req = req.Clone(req.Context())
-		req.Header.Set("Authorization", strings.Replace(req.Header.Get("Authorization"), "Credential="+s.AccessKey+"/", "Credential=testing/", 1))
-		req.Header.Del("X-Amz-Security-Token")
+	if strings.HasSuffix(req.Header.Get("X-Amz-Target"), ".DescribeAlarms") {
+		if err := r.beforeAlarms(req.Context()); err != nil {
+			return nil, err
+		}
 	}
-	if !ok || s.Service != "cloudcontrolapi" {
-		return r.next.RoundTrip(byHeader(req))
+	if !ok {
+		return r.next.RoundTrip(req)
 	}
-	if r.dropCreates.Load() && strings.HasSuffix(req.Header.Get("X-Amz-Target"), ".CreateResource") {
-		return nil, errors.New("the call was lost")
-	}
-	req = req.Clone(req.Context())
-	req.URL.Scheme, req.URL.Host, req.Host = r.sandbox.Scheme, r.sandbox.Host, r.sandbox.Host
+
+	req = byHeader(req).Clone(req.Context())
 	req.Header.Set("Authorization", strings.Replace(req.Header.Get("Authorization"), "Credential="+s.AccessKey+"/", "Credential="+account+"/", 1))
+	req.Header.Del("X-Amz-Security-Token")
+	if s.Service == "cloudcontrolapi" {
+		if r.dropCreates.Load() && strings.HasSuffix(req.Header.Get("X-Amz-Target"), ".CreateResource") {
+			return nil, errors.New("the call was lost")
+		}
+		req.URL.Scheme, req.URL.Host, req.Host = r.sandbox.Scheme, r.sandbox.Host, r.sandbox.Host
+	}
 	return r.next.RoundTrip(req)
+}
+
+// adminConfig returns the configuration of the account's administrator, whose calls are not recorded.
+func adminConfig(t *testing.T) aws.Config {
+	t.Helper()
+	cfg := emulators.Config(t)
+	cfg.Region, cfg.Credentials = region, credentials.NewStaticCredentialsProvider(account, "secret", "")
+	return cfg
 }
 
 // keyOf is the access key of a principal.
@@ -179,8 +193,9 @@ func newWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	admin := emulators.Config(t)
+	admin := adminConfig(t)
 	w.router = &router{next: admin.HTTPClient.(*http.Client).Transport, sandbox: at}
+	w.router.beforeAlarms = flapAlarm(admin)
 	w.router.handler = handler{w}
 	w.router.rollouts = rolloutInvoker{w}
 	w.recorder = &calls.Recorder{Next: w.router, Principals: map[string]string{}, Place: calls.Place{Account: account}}
@@ -204,7 +219,6 @@ func (w *world) must(err error) {
 func (w *world) setUp(admin aws.Config) {
 	w.Helper()
 	ctx := w.Context()
-	admin.Region = region
 	w.bucket = s3store.NewClient(admin, "")
 	for _, name := range []string{stateBucket, uploads, assets} {
 		_, err := w.bucket.CreateBucket(ctx, &sdk.CreateBucketInput{Bucket: aws.String(name)})
@@ -369,9 +383,7 @@ func (w *world) caller() *remote.Plane {
 	}
 	b, err := json.Marshal(d)
 	w.must(err)
-	admin := emulators.Config(w.T)
-	admin.Region = region
-	_, err = ssm.NewFromConfig(admin).PutParameter(w.Context(), &ssm.PutParameterInput{
+	_, err = ssm.NewFromConfig(adminConfig(w.T)).PutParameter(w.Context(), &ssm.PutParameterInput{
 		Name: aws.String(descriptor.Parameter("slipway")), Value: aws.String(string(b)), Type: ssmtypes.ParameterTypeString, Overwrite: aws.Bool(true),
 	})
 	w.must(err)
