@@ -51,10 +51,19 @@ const (
 	runName       = "arn:aws:states:us-east-1:" + sandbox.DefaultAccount + ":execution:slipway-run:"
 )
 
+// fixtureConfig returns the configuration of clients in the control plane's account, which must own the state bucket. MiniStack uses the
+// access key as the account ID.
+func fixtureConfig(t *testing.T) aws.Config {
+	t.Helper()
+	cfg := emulators.Config(t)
+	cfg.Credentials = credentials.NewStaticCredentialsProvider(sandbox.DefaultAccount, "testing", "")
+	return cfg
+}
+
 func newPlaneFixture(t *testing.T) *planeFixture {
 	t.Helper()
 	ctx := t.Context()
-	cfg := emulators.Config(t)
+	cfg := fixtureConfig(t)
 	name := fmt.Sprintf("slipway-plane-%d", time.Now().UnixNano())
 	if _, err := s3store.NewClient(cfg, "").CreateBucket(ctx, &sdk.CreateBucketInput{Bucket: &name}); err != nil {
 		t.Fatal(err)

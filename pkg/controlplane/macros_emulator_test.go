@@ -60,7 +60,7 @@ func TestAStackWithMacrosIsDeployedByTheFunctions(t *testing.T) {
 		}
 	}
 	write(40)
-	client := cloudformation.NewFromConfig(emulators.Config(t))
+	client := cloudformation.NewFromConfig(fixtureConfig(t))
 	small := strings.Replace(tr.including(), strings.Repeat("x", macro.MaxInline), "", 1)
 	leaveOut := emulators.LeaveOut(t, []emulators.Capability{includes(client, small)})
 	t.Run("a snippet", func(t *testing.T) {
