@@ -1,6 +1,7 @@
 package kms
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -281,7 +282,9 @@ func readKey(ctx context.Context, c *call) (sdk.Live, error) {
 	if err != nil {
 		return sdk.Live{}, err
 	}
-	tags, err := keyTags(ctx, c, c.PhysicalID)
+	// An import may name the key by an alias, which only DescribeKey accepts.
+	id := cmp.Or(k.KeyId, &c.PhysicalID)
+	tags, err := keyTags(ctx, c, *id)
 	if err != nil {
 		return sdk.Live{}, err
 	}
@@ -289,7 +292,7 @@ func readKey(ctx context.Context, c *call) (sdk.Live, error) {
 	properties["Tags"] = sdk.TagModel(tags)
 	drift := len(c.Properties) == 0
 	if drift || c.Asks("KeyPolicy") {
-		out, err := c.Client.GetKeyPolicy(ctx, &kms.GetKeyPolicyInput{KeyId: &c.PhysicalID, PolicyName: aws.String(policyName)})
+		out, err := c.Client.GetKeyPolicy(ctx, &kms.GetKeyPolicyInput{KeyId: id, PolicyName: aws.String(policyName)})
 		if err != nil {
 			return sdk.Live{}, err
 		}
@@ -297,7 +300,7 @@ func readKey(ctx context.Context, c *call) (sdk.Live, error) {
 	}
 	// Only symmetric keys outside CloudHSM can be rotated.
 	if symmetric := k.KeySpec == types.KeySpecSymmetricDefault && k.Origin != types.OriginTypeAwsCloudhsm; symmetric && (drift || c.Asks("EnableKeyRotation")) {
-		out, err := c.Client.GetKeyRotationStatus(ctx, &kms.GetKeyRotationStatusInput{KeyId: &c.PhysicalID})
+		out, err := c.Client.GetKeyRotationStatus(ctx, &kms.GetKeyRotationStatusInput{KeyId: id})
 		if err != nil {
 			return sdk.Live{}, err
 		}
