@@ -40,7 +40,7 @@ func service() mapped.Kind {
 		ID: "{.service/serviceArn}", Key: mapped.Templates{"cluster": "{Cluster}"}, KeyOf: serviceKey,
 		Attributes: mapped.Templates{"Name": "{.serviceName}", "ServiceArn": "{.serviceArn}"}, Tags: tagging,
 		Renames:   sdk.Renames{"PlacementStrategies": "placementStrategy"},
-		Unhandled: mapped.Unhandled("GatewayConnectors", "newer than the model of the API"),
+		Unhandled: mapped.Unhandled("GatewayConnectors", "newer than the provider"),
 		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
 			delete(in, "ForceNewDeployment")
 			in["clientToken"] = *c.AttemptToken()
