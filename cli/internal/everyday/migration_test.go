@@ -46,6 +46,9 @@ var notEdited = map[string]string{
 	"instance":           "it has no ModifyInstanceAttribute",
 }
 
+// notExported lists the apps with a type that MiniStack's CloudFormation can create, but can't import.
+var notExported = map[string]string{"fargate-behind-balancer": "the types of Application Auto Scaling"}
+
 // migrationTest takes one app from CloudFormation to Slipway and back, in its own account.
 type migrationTest struct {
 	*account
@@ -86,6 +89,10 @@ func (m *migrationTest) runSteps(name string) bool {
 		m.t.Logf("the emulator can't apply the edit: %s", reason)
 	} else {
 		m.deployEdit()
+	}
+	if types, listed := notExported[name]; listed {
+		m.t.Logf("the emulator can't import %s", types)
+		return false
 	}
 	if !m.export(findings) {
 		return false
