@@ -140,7 +140,7 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 	keepPassword(c, values, db.MasterUserSecret != nil)
 	requestPort(c, values, db)
 	delete(values, "EnableCloudwatchLogsExports")
-	if add, drop := c.Members("EnableCloudwatchLogsExports", db.EnabledCloudwatchLogsExports); !c.Creating() && c.Changed("EnableCloudwatchLogsExports") && len(add)+len(drop) > 0 {
+	if add, drop := c.Members("EnableCloudwatchLogsExports", db.EnabledCloudwatchLogsExports); !c.Creating() && len(add)+len(drop) > 0 {
 		values["CloudwatchLogsExportConfiguration"] = map[string]any{"EnableLogTypes": sdk.Models(add), "DisableLogTypes": sdk.Models(drop)}
 	}
 	if len(values) == 0 {
