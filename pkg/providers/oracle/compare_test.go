@@ -48,6 +48,20 @@ func TestAnIDOfAnotherShapeDiffers(t *testing.T) {
 	}
 }
 
+func TestOnlyTheRandomPartOfAScalingPolicysARNIsIgnored(t *testing.T) {
+	const one, other = "11111111-1111-1111-1111-111111111111", "22222222-2222-2222-2222-222222222222"
+	stack := func(id, service string) Stack {
+		arn := "arn:aws:autoscaling:us-east-1:123456789012:scalingPolicy:" + id + ":resource/ecs/service/main/" + service + ":policyName/cpu"
+		return Stack{Outputs: map[string]string{"Policy": arn}}
+	}
+
+	for service, want := range map[string]int{"web": 0, "worker": 1} {
+		if _, differ := Compare("create", stack(one, "web"), stack(other, service)); len(differ) != want {
+			t.Errorf("for the service %s, these differ: %+v", service, differ)
+		}
+	}
+}
+
 func TestAtomsRoundTrip(t *testing.T) {
 	ours := Atoms{"vpc-11111111": "<Net>", "App-Role-1": "<Role>"}
 	theirs := Atoms{"vpc-22222222": "<Net>", "stack-Role-X": "<Role>"}
