@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -56,13 +57,7 @@ func (e *Engine) childRuns(ctx context.Context, runID string) ([]runlog.Header, 
 	if err != nil {
 		return nil, err
 	}
-	var children []runlog.Header
-	for _, op := range slices.DeleteFunc(ops, func(op runlog.Op) bool { return op.ChildRun == "" }) {
-		child, err := e.header(ctx, op.ChildRun)
-		if err != nil {
-			return nil, err
-		}
-		children = append(children, child)
-	}
-	return children, nil
+
+	ops = slices.DeleteFunc(ops, func(op runlog.Op) bool { return op.ChildRun == "" })
+	return parallel.Map(ops, func(op runlog.Op) (runlog.Header, error) { return e.header(ctx, op.ChildRun) })
 }

@@ -254,11 +254,9 @@ func (t *turn) forgetRepeated(ctx context.Context) error {
 	return nil
 }
 
+// updateRecords applies a change to the records of several stacks. It calls change concurrently.
 func (e *Engine) updateRecords(ctx context.Context, stacks []addrs.StackRef, change func(*versions.Record)) error {
-	for _, stack := range stacks {
-		if err := e.updateRecord(ctx, stack, func(r *versions.Record) error { change(r); return nil }); err != nil {
-			return err
-		}
-	}
-	return nil
+	return parallel.Each(stacks, func(stack addrs.StackRef) error {
+		return e.updateRecord(ctx, stack, func(r *versions.Record) error { change(r); return nil })
+	})
 }

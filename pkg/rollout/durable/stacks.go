@@ -9,9 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
-	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -278,67 +276,6 @@ func unavailable(version string, err error) error {
 	return err
 }
 
-// claimAll reserves the stacks of a new run for this rollout, so that older rollouts can no longer change them. If an older rollout has an
-// unfinished run that the new run must wait for, claimAll returns that run's ID. Otherwise it returns "".
-func (t *turn) claimAll(ctx context.Context, w Work, req request.Request, states []observed) (after string, err error) {
-	if err := t.supersedeOlder(ctx, w, req.RunID); err != nil {
-		return "", err
-	}
-
-	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && !t.order.Legacy
-	app := ""
-	if pushes {
-		if app, err = t.appOf(ctx, w.Environment()); err != nil {
-			return "", err
-		}
-	}
-	stacks := stacksByRef(req)
-	var unfinished []string
-	for i, target := range w.Targets {
-		before, err := t.stackTreeOf(ctx, target.Place, states[i])
-		if err != nil {
-			return "", err
-		}
-		var push func(*versions.Record) error
-		if pushes {
-			push = func(r *versions.Record) error {
-				r.Observe(before.states(), t.order.Rank(), false)
-				changed, err := t.changed(ctx, r, states[i])
-				r.App = app
-				r.Push(versions.Version{
-					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Began: t.j.Pending.Since,
-					// A revert has its own reasons to ask, and release 0.6.0 would refuse a version that has a level.
-					Options: collections.Omit(w.StepOptions, option.RequireApproval),
-					Rank:    t.order.Rank(), Found: before.states().WithData(),
-					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: cmp.Or(stacks[target.Place], &request.Stack{}).AssetNames,
-				})
-				return err
-			}
-		} else if w.Returning && !target.Stack.Removed {
-			push = func(r *versions.Record) error {
-				r.Observe(before.states(), t.order.Rank(), false)
-				changed, err := t.changed(ctx, r, states[i])
-				r.Reverting = !changed
-				return errors.Join(err, t.freshness().noteDiscarded(ctx, r, states[i]))
-			}
-		}
-		earlier, err := t.claim(ctx, target.Place, req.RunID, w.Command, push)
-		if err != nil {
-			return "", err
-		}
-		unfinished = append(unfinished, earlier...)
-	}
-	switch unfinished = collections.SortUnique(unfinished); len(unfinished) {
-	case 0:
-		return "", nil
-	case 1:
-		t.warn("run %s waits for the run %s of an older rollout", req.RunID, unfinished[0])
-		return unfinished[0], nil
-	}
-	// Several older runs are unfinished, but a run can wait for only one other run. Check again later.
-	return "", pause(kindPark, pollInterval)
-}
-
 // recordResult stores the result of a finished run in each stack's version record (the list of versions that rollouts have deployed to it).
 // If no approver has seen the run's plan, recordResult also emits the plan's warnings as events.
 func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.Header) error {
@@ -351,14 +288,18 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 	}
 	p.Deployed = nil
 	for _, target := range j.work.Targets {
-		o := outcomes[target.Place]
-		if o.succeeded {
+		if outcomes[target.Place].succeeded {
 			p.Deployed = append(p.Deployed, target.Service)
 		}
-		if err := t.recordStack(ctx, j.work, target.Place, o, p.States[target.Place.String()]); err != nil {
-			return err
-		}
 	}
+
+	err = parallel.Each(stackRefsOf(j.work.Targets), func(stack addrs.StackRef) error {
+		return t.recordStack(ctx, j.work, stack, outcomes[stack], p.States[stack.String()])
+	})
+	if err != nil {
+		return err
+	}
+
 	if j.approved != nil && j.approved.Reply != "" { // The approvers have seen the warnings, but the drift may be newer.
 		for _, d := range h.Diagnostics {
 			if d.Severity == diag.Warning && codes.IsOfDrift(d.Code) {

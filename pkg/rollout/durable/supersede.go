@@ -109,14 +109,15 @@ func (t *turn) supersedable(ctx context.Context, w Work) ([]string, error) {
 
 		runs, err := t.checkOlder(ctx, r, stacks)
 		if err != nil {
-			return nil, err
+			return nil, t.waitIfHeld(err)
 		}
 		all = append(all, runs...)
 	}
 	return collections.SortUnique(all), nil
 }
 
-// checkOlder is supersedable for the stack that r describes. A run can be superseded only if all its stacks are among replaced.
+// checkOlder is supersedable for the stack that r describes. A run can be superseded only if all its stacks are among replaced. While an
+// older rollout is in the way, the error is a heldError. It changes nothing in t, so it may be called concurrently.
 func (t *turn) checkOlder(ctx context.Context, r *versions.Record, replaced []addrs.StackRef) (supersedable []string, _ error) {
 	if r.Rollout == t.order.ID || len(r.Runs) == 0 {
 		return nil, nil
@@ -138,13 +139,13 @@ func (t *turn) checkOlder(ctx context.Context, r *versions.Record, replaced []ad
 		case waits:
 			supersedable = append(supersedable, runID)
 		case !superseded && h.RunID != "" && h.Status != runlog.StatusClosed:
-			return nil, t.waitFor(cmp.Or(cmp.Or(h.Audit, &runlog.Audit{}).Rollout, r.Rollout), r.Stack)
+			return nil, heldError{older: cmp.Or(cmp.Or(h.Audit, &runlog.Audit{}).Rollout, r.Rollout), stack: r.Stack}
 		}
 	}
 
 	holds, err := t.holdsStack(ctx, r, lastYields)
 	if holds {
-		return nil, t.waitFor(r.Rollout, r.Stack)
+		return nil, heldError{older: r.Rollout, stack: r.Stack}
 	}
 	return supersedable, err
 }
@@ -184,7 +185,7 @@ func (t *turn) holdsStack(ctx context.Context, r *versions.Record, lastYields bo
 	if open, err := t.IsOpen(ctx, r.Rollout); err != nil || !open {
 		return false, err
 	}
-	j, _, err := t.loadLog(ctx, r.Rollout)
+	j, err := loadReplayLog(ctx, t.Runs.Objects, r.Rollout, "") // It is only read, so it needs no writer.
 	if err != nil || (j.ProgramEnded && !j.Revert.Open()) {
 		return false, err
 	}
@@ -214,9 +215,26 @@ func runsOfCurrentStage(events []eventlog.Event) (runs []eventlog.Event) {
 	return runs
 }
 
-// waitFor returns the *step with which the rollout waits for an older one. The pauses grow, because a bake can last for days.
-func (t *turn) waitFor(older string, stack addrs.StackRef) error {
-	t.warnOnce("the step waits until the older rollout %s has finished with %s; `slipway cancel %s` ends that rollout without a revert", older, stack, older)
+// heldError means that an older rollout has not finished with a stack.
+type heldError struct {
+	older string
+	stack addrs.StackRef
+}
+
+func (e heldError) Error() string {
+	return "rollout " + e.older + " has not finished with " + e.stack.String()
+}
+
+// waitIfHeld converts a heldError to the *step with which the rollout waits, and returns any other error unchanged. The pauses grow,
+// because a bake can last for days.
+func (t *turn) waitIfHeld(err error) error {
+	held, ok := errors.AsType[heldError](err)
+	if !ok {
+		return err
+	}
+
+	t.warnOnce("the step waits until the older rollout %s has finished with %s; `slipway cancel %s` ends that rollout without a revert",
+		held.older, held.stack, held.older)
 	return pause(kindPark, min(t.now().Sub(t.j.Pending.Since)/10, maxOlderPoll))
 }
 
