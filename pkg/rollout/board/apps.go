@@ -63,7 +63,7 @@ func (r *reader) apps() []*app {
 		joinCopies(g, e)
 		if r.isCurrent(e, present) {
 			current = append(current, e)
-			for _, stack := range stacksOf(e) {
+			for _, stack := range e.stacks {
 				g.join(member{stack: stack}, member{rollout: e.ID})
 			}
 		}
@@ -90,7 +90,7 @@ func (r *reader) apps() []*app {
 	for _, e := range r.entries {
 		// An entry without stacks, as release 0.10.0 wrote it, belongs to the app that has its version.
 		candidates := []member{{rollout: e.ID}, {rollout: e.Version}}
-		for _, stack := range stacksOf(e) {
+		for _, stack := range e.stacks {
 			candidates = append(candidates, member{stack: stack})
 		}
 		if i := slices.IndexFunc(candidates, func(m member) bool { return byRoot[g.root(m)] != nil }); i >= 0 {
@@ -121,7 +121,7 @@ func (r *reader) joinSources(g groups, s deployed.Stack) {
 // joinCopies joins the stacks of one name in a rollout's environments. They stay one app if later flows have only one of the environments.
 func joinCopies(g groups, e *entry) {
 	first := map[string]addrs.StackRef{}
-	for _, stack := range stacksOf(e) {
+	for _, stack := range e.stacks {
 		g.join(member{stack: stack}, member{stack: first[stack.Name]})
 		first[stack.Name] = stack
 	}
@@ -130,9 +130,8 @@ func joinCopies(g groups, e *entry) {
 // isCurrent reports whether a rollout says which stacks belong together. It does while it is open, or is the newest one of a stack that is
 // deployed, or of all its stacks.
 func (r *reader) isCurrent(e *entry, present map[addrs.StackRef]bool) bool {
-	stacks := stacksOf(e)
-	ofAll := len(stacks) > 0
-	for _, stack := range stacks {
+	ofAll := len(e.stacks) > 0
+	for _, stack := range e.stacks {
 		newest := r.newest[stack].rollout == e
 		if r.open[e.ID] || (newest && present[stack]) {
 			return true
@@ -140,12 +139,4 @@ func (r *reader) isCurrent(e *entry, present map[addrs.StackRef]bool) bool {
 		ofAll = ofAll && newest
 	}
 	return ofAll
-}
-
-// stacksOf returns a rollout's stacks that the caller may see.
-func stacksOf(e *entry) (stacks []addrs.StackRef) {
-	for _, environment := range e.visible {
-		stacks = append(stacks, environment.Stacks...)
-	}
-	return stacks
 }

@@ -91,6 +91,8 @@ type entry struct {
 	rank int
 	// visible has the environments with the stacks that the caller may see.
 	visible []eventlog.Environment
+	// stacks has the stacks of visible.
+	stacks []addrs.StackRef
 }
 
 // isRevert reports whether `slipway rollout revert` has started a rollout. Any other rollout with stacks has a version.
@@ -130,6 +132,7 @@ func newReader(src Source) *reader {
 	for _, e := range r.entries {
 		for _, environment := range e.Environments {
 			environment.Stacks = slices.DeleteFunc(slices.Clone(environment.Stacks), hidden)
+			e.stacks = append(e.stacks, environment.Stacks...)
 			if len(environment.Stacks) > 0 {
 				e.visible = append(e.visible, environment)
 			}

@@ -92,6 +92,7 @@ func (l Log) EventsOrEnds(ctx context.Context, id string) ([]Event, error) {
 
 // decodeAfter decodes the entries that follow the first "known" events, up to the first gap.
 func decodeAfter(id string, known int, entries []runlog.Event) (events []Event, _ error) {
+	events = slices.Grow(events, len(entries))
 	for i, entry := range entries {
 		e, err := decode(id, entry)
 		if err != nil {

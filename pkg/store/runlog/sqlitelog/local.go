@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -313,22 +314,22 @@ func (s *Store) Append(ctx context.Context, events ...runlog.Event) error {
 
 // Events implements runlog.Store.
 func (s *Store) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
-	var out []runlog.Event
-	err := each(ctx, func() (*sql.Rows, error) { out = nil; return s.stmt.events.QueryContext(ctx, runID, after) },
+	var bodies [][]byte
+	err := each(ctx, func() (*sql.Rows, error) { bodies = nil; return s.stmt.events.QueryContext(ctx, runID, after) },
 		func(rows *sql.Rows) error {
-			var body []byte
-			if err := rows.Scan(&body); err != nil {
-				return err
-			}
-			var e runlog.Event
-			if err := runlog.Decode(eventEntry, body, &e); err != nil {
-				return err
-			}
-			out = append(out, e)
-			return nil
+			bodies = append(bodies, nil)
+			return rows.Scan(&bodies[len(bodies)-1])
 		})
 	if err != nil {
 		return nil, fmt.Errorf("reading the events of run %s: %w", runID, err)
+	}
+
+	// The database has one connection, so decoding between the rows would keep all other readers waiting.
+	out := slices.Grow([]runlog.Event(nil), len(bodies))[:len(bodies)]
+	for i, body := range bodies {
+		if err := runlog.Decode(eventEntry, body, &out[i]); err != nil {
+			return nil, fmt.Errorf("reading the events of run %s: %w", runID, err)
+		}
 	}
 	return out, nil
 }
