@@ -1,8 +1,11 @@
 package board
 
 import (
+	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -376,4 +379,38 @@ func TestARevertThatHasFailedInOnePlaceAndGoesOnIsOnTheBoard(t *testing.T) {
 	b := read(t, Source{Log: log, Stacks: []deployed.Stack{api}})
 
 	wantCells(t, b, "[Api] production: c1 | a revert has failed")
+}
+
+// countedLog counts the events that it returns.
+type countedLog struct {
+	runlog.Store
+	events atomic.Int32
+}
+
+func (l *countedLog) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
+	events, err := l.Store.Events(ctx, runID, after)
+	l.events.Add(int32(len(events)))
+	return events, err
+}
+
+func TestTheBoardReadsOneEventOfARolloutThatHasSucceeded(t *testing.T) {
+	counted := &countedLog{Store: &memory.RunLog{}}
+	log := eventlog.Log{Store: counted}
+	events := append(slices.Repeat([]eventlog.Event{{Type: eventlog.Printed}}, 20), succeeded...)
+	addRollout(t, log, "1", []string{"Web"}, events...)
+
+	b := read(t, Source{Log: log, Stacks: []deployed.Stack{stack("production", "Web", deployed.Record{Has: byRollout("1")})}})
+
+	wantCells(t, b, "[Web] development:", "[Web] production: c1")
+	if n := counted.events.Load(); n != 2 {
+		t.Errorf("it reads %d events, want the entry of the index and the end", n)
+	}
+
+	all, err := log.Events(t.Context(), "1", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(all) != 1+len(events) {
+		t.Errorf("the rollout has %d events, want %d", len(all), 1+len(events))
+	}
 }

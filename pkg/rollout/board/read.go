@@ -203,7 +203,7 @@ func (r *reader) readRollouts(ctx context.Context, a *app) error {
 
 func (r *reader) follow(ctx context.Context, e *entry) (f followed, err error) {
 	f.entry = e
-	if f.events, err = r.Log.EventsOrEnds(ctx, e.ID); err != nil {
+	if f.events, err = r.eventsOf(ctx, e); err != nil {
 		return f, err
 	}
 	f.summary.Add(f.events...)
@@ -222,4 +222,19 @@ func (r *reader) follow(ctx context.Context, e *entry) (f followed, err error) {
 
 	f.runs, err = r.currentRuns(ctx, f.events)
 	return f, err
+}
+
+// eventsOf returns a rollout's events, or only the first and the last one if it has succeeded. The index has the first one without its
+// steps, which the board needs only if the environments are missing.
+func (r *reader) eventsOf(ctx context.Context, e *entry) ([]eventlog.Event, error) {
+	if !r.open[e.ID] && e.Environments != nil {
+		end, err := r.Log.Success(ctx, e.ID)
+		if err != nil {
+			return nil, err
+		}
+		if end != nil {
+			return []eventlog.Event{e.Event, *end}, nil
+		}
+	}
+	return r.Log.EventsOrEnds(ctx, e.ID)
 }

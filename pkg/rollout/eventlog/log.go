@@ -20,6 +20,13 @@ type Log struct{ Store runlog.Store }
 // index is the ID under which the list of all rollouts is stored in the run log. No real run has this ID.
 const index = "rollouts"
 
+// maxNumber is the highest number that eventID keeps in order.
+const maxNumber = 99_999_999
+
+// successID is the ID of a copy of the event with which a rollout has succeeded. It sorts after all numbers, so it can be read alone. A
+// reader of all events ignores it, because its number does not follow the last one.
+const successID = "succeeded"
+
 func eventsOf(id string) string      { return "rollout-" + id }
 func receiptOf(upload string) string { return fmt.Sprintf("receipt-%x", sha256.Sum256([]byte(upload))) }
 func eventID(number int) string      { return fmt.Sprintf("%08d", number) }
@@ -35,6 +42,10 @@ func (l Log) Append(ctx context.Context, id string, events ...Event) error {
 		entry.Type = runlog.EventType(e.Type)
 		entry.Time = e.Time
 		entries = append(entries, entry)
+		if e.isSuccess() {
+			entry.ID = successID
+			entries = append(entries, entry)
+		}
 		if e.Type == Started {
 			entry.RunID = index
 			entry.ID = cmp.Or(e.Sequence, e.Time.UTC().Format(spec.RankTime)+"-"+id)
@@ -70,6 +81,20 @@ func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) 
 	return decodeAfter(id, known, entries)
 }
 
+// Success returns the event with which a rollout has succeeded, and reads no other. It returns nil if the rollout has not succeeded, or if
+// release 0.11.0 or an earlier one has ended it.
+func (l Log) Success(ctx context.Context, id string) (*Event, error) {
+	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(maxNumber))
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+
+	e, err := decode(id, entries[0])
+	return &e, err
+}
+
+func (e Event) isSuccess() bool { return e.Type == Ended && e.Result == string(runlog.ResultSucceeded) }
+
 // EventsOrEnds returns all events of a rollout, or only the first and the last one if it has succeeded. Most rollouts have, and decoding
 // their events would take most of the time of a reader that looks for trouble.
 func (l Log) EventsOrEnds(ctx context.Context, id string) ([]Event, error) {
@@ -82,7 +107,7 @@ func (l Log) EventsOrEnds(ctx context.Context, id string) ([]Event, error) {
 	if err != nil {
 		return nil, err
 	}
-	if last.Type != Ended || last.Result != string(runlog.ResultSucceeded) || last.Number != len(entries) {
+	if !last.isSuccess() || last.Number != len(entries) {
 		return decodeAfter(id, 0, entries)
 	}
 
