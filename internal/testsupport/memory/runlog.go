@@ -128,8 +128,14 @@ func (m *RunLog) ListRuns(_ context.Context, f runlog.Filter) ([]runlog.Header, 
 	slices.SortFunc(out, func(a, b runlog.Header) int {
 		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
 	})
-	if f.Limit > 0 && len(out) > f.Limit {
-		out = out[:f.Limit]
+	counted := 0
+	for i, h := range out {
+		if f.Counts(h.RunID, h.Root) {
+			counted++
+		}
+		if f.Limit > 0 && counted == f.Limit {
+			return out[:i+1], nil
+		}
 	}
 	return out, nil
 }

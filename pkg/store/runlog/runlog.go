@@ -422,7 +422,13 @@ type Filter struct {
 	Limit int
 	// Since and Before select runs by creation time, in the half-open range [Since, Before). A zero time leaves that end unbounded.
 	Since, Before time.Time
+	// BriefChildren makes Limit count only root runs. A store may then return the other runs without reading their headers: they have
+	// only RunID, Root, Kind, Stack and CreatedAt. It can't be combined with Stack or Open.
+	BriefChildren bool
 }
+
+// Counts reports whether a run with this ID and root counts towards the filter's limit.
+func (f Filter) Counts(runID, root string) bool { return !f.BriefChildren || runID == root }
 
 // Store keeps the run log. Reads of one run are strongly consistent; ListRuns may lag.
 // Implementations are safe for concurrent use by several processes.

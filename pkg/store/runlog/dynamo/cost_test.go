@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -35,6 +36,8 @@ type countingTable struct {
 	dynamo.API
 	items map[string]attributes
 	read  int
+	// batches guards read while a listing reads several batches at once.
+	batches sync.Mutex
 	// transaction, if set, is called instead of the next transaction. Its argument is a function that applies the real transaction.
 	transaction func(apply func() error) error
 }
@@ -45,6 +48,9 @@ func (c *countingTable) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ 
 }
 
 func (c *countingTable) BatchGetItem(_ context.Context, in *dynamodb.BatchGetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.BatchGetItemOutput, error) {
+	c.batches.Lock()
+	defer c.batches.Unlock()
+
 	var found []attributes
 	for _, key := range in.RequestItems["t"].Keys {
 		c.read++

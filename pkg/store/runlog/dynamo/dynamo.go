@@ -50,6 +50,8 @@ type Store struct {
 	// hasMarker is true once this process knows that the table has the marker item. That item records when the table started to index runs by
 	// stack (see pointers.go).
 	hasMarker atomic.Bool
+	// since caches the result of pointersSince once the marker exists, because that item never changes.
+	since atomic.Pointer[time.Time]
 }
 
 // API is the part of the DynamoDB client that is used.

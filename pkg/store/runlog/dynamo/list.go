@@ -1,9 +1,11 @@
 package dynamo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -20,29 +23,39 @@ import (
 // maxGet is how many items one BatchGetItem takes.
 const maxGet = 100
 
+// headersAtOnce is how many headers a listing reads at once, in several requests.
+const headersAtOnce = 5 * maxGet
+
 // maxPage is the largest Limit that a query uses.
 const maxPage = 1000
 
 // ListRuns implements runlog.Store. It finds runs through an index, which is eventually consistent, and reads their current headers from
 // the table.
 func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
-	keys, err := s.findRuns(ctx, f)
+	keys, brief, err := s.findRuns(ctx, f)
 	if err != nil {
 		return nil, fmt.Errorf("listing runs: %w", err)
 	}
-	out := make([]runlog.Header, 0, len(keys))
-	for len(keys) > 0 {
-		n := min(len(keys), maxGet)
-		headers, err := s.headers(ctx, keys[:n])
+
+	out := make([]runlog.Header, 0, len(keys)+len(brief))
+	for some := range slices.Chunk(keys, headersAtOnce) {
+		batches := slices.Collect(slices.Chunk(some, maxGet))
+		headers, err := parallel.Map(batches, func(batch []map[string]types.AttributeValue) ([]runlog.Header, error) { return s.headers(ctx, batch) })
 		if err != nil {
 			return nil, fmt.Errorf("listing runs: %w", err)
 		}
-		for _, h := range headers {
+		for _, h := range slices.Concat(headers...) {
 			if !f.Open || h.Status != runlog.StatusClosed {
 				out = append(out, h)
 			}
 		}
-		keys = keys[n:]
+	}
+
+	if len(brief) > 0 {
+		out = append(out, brief...)
+		slices.SortFunc(out, func(a, b runlog.Header) int {
+			return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
+		})
 	}
 	return out, nil
 }
@@ -57,28 +70,33 @@ const (
 	nestedRunMargin = 24 * time.Hour
 )
 
-// findRuns returns the keys of the headers that match a filter, newest first.
-func (s *Store) findRuns(ctx context.Context, f runlog.Filter) ([]map[string]types.AttributeValue, error) {
+// findRuns returns the keys of the headers that match a filter, newest first. brief has the runs whose headers the filter does not need.
+func (s *Store) findRuns(ctx context.Context, f runlog.Filter) (keys []map[string]types.AttributeValue, brief []runlog.Header, _ error) {
 	queries, err := s.queriesFor(ctx, f)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var keys []map[string]types.AttributeValue
+
 	wanted := func() bool { return f.Limit <= 0 || len(keys) < f.Limit }
 	for _, in := range queries {
 		err := s.query(ctx, in, func(item map[string]types.AttributeValue) (bool, error) {
 			pk := textOf(item, "pk")
-			if in.IndexName == nil {
+			switch {
+			case in.IndexName == nil:
 				pk = runKey(textOf(item, "run"))
+			case f.BriefChildren && pk != runKey(textOf(item, "root")):
+				h, err := briefOf(item)
+				brief = append(brief, h)
+				return true, err
 			}
 			keys = append(keys, key(pk, headerSort))
 			return wanted(), nil
 		})
 		if err != nil || !wanted() {
-			return keys, err
+			return keys, brief, err
 		}
 	}
-	return keys, nil
+	return keys, brief, nil
 }
 
 // queriesFor chooses the queries that read the fewest items for a filter. The queries are ordered from the newest runs to the oldest.
@@ -134,7 +152,11 @@ func indexQuery(f runlog.Filter, from, to string) *dynamodb.QueryInput {
 		ScanIndexForward:          aws.Bool(false),
 	}
 	narrow(in, f)
-	if in.FilterExpression == nil && f.Limit > 0 {
+	switch {
+	case in.FilterExpression != nil || f.Limit <= 0:
+	case f.BriefChildren:
+		in.Limit = aws.Int32(maxPage)
+	default:
 		in.Limit = aws.Int32(int32(min(f.Limit, maxPage)))
 	}
 	return in
@@ -214,10 +236,18 @@ func (s *Store) headers(ctx context.Context, keys []map[string]types.AttributeVa
 
 // summaryOf returns what an item's attributes say about a header that is stored in S3. The callers of a control plane can't read such a
 // header, and it must not keep them from listing the other runs.
-func summaryOf(item map[string]types.AttributeValue, why diag.Diagnostics) (h runlog.Header, err error) {
+func summaryOf(item map[string]types.AttributeValue, why diag.Diagnostics) (runlog.Header, error) {
+	h, err := briefOf(item)
+	h.Status = runlog.Status(textOf(item, "status"))
+	h.Diagnostics = why
+	return h, err
+}
+
+// briefOf returns what the attributes that the indexes project say about a run.
+func briefOf(item map[string]types.AttributeValue) (h runlog.Header, err error) {
 	created, runID, _ := strings.Cut(textOf(item, "created"), "#")
 	h = runlog.Header{
-		RunID: runID, Root: textOf(item, "root"), Kind: runlog.KindStack, Status: runlog.Status(textOf(item, "status")), Diagnostics: why,
+		RunID: runID, Root: textOf(item, "root"), Kind: runlog.KindStack,
 		Stack: addrs.StackRef{Account: textOf(item, "account"), Region: textOf(item, "region"), Name: textOf(item, "stack")},
 	}
 	if h.Stack.Name == "" {

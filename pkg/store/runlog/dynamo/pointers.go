@@ -94,6 +94,10 @@ func (s *Store) markFirstPointer(ctx context.Context) error {
 // pointersSince returns the time from which every run of a stack has a pointer, the item that lists the run under its stack. It is zero if
 // the table has no pointers.
 func (s *Store) pointersSince(ctx context.Context) (time.Time, error) {
+	if known := s.since.Load(); known != nil {
+		return *known, nil
+	}
+
 	item, err := s.get(ctx, pointerPartitions, markerSort)
 	if errors.Is(err, runlog.ErrNotFound) {
 		return time.Time{}, nil
@@ -101,7 +105,10 @@ func (s *Store) pointersSince(ctx context.Context) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	return time.Unix(intOf(item, "time"), 0).Add(upgradeTime), nil
+
+	since := time.Unix(intOf(item, "time"), 0).Add(upgradeTime)
+	s.since.Store(&since)
+	return since, nil
 }
 
 // pointerQuery builds a query for the pointers of the filter's stack, newest first. The `from` argument is the lower bound of the sort

@@ -139,7 +139,7 @@ func (s *Store) events(ctx context.Context, runID, after string) ([]runlog.Event
 	ids = slices.DeleteFunc(collections.SortUnique(ids), func(id string) bool { return id <= after })
 	out := make([]runlog.Event, len(ids))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallel)
+	group.SetLimit(readsAtOnce)
 	for i, id := range ids {
 		group.Go(func() error {
 			if body := inline[id]; body != nil {

@@ -61,18 +61,22 @@ func readEntry(prefix, key string) (listed, error) {
 	}, nil
 }
 
-// unreadable returns the header that a listing shows for a run whose run.json is damaged or has a newer format. The run counts as open,
-// so that nothing of it is collected.
-func (l listed) unreadable(cause error) runlog.Header {
+// brief returns what an entry says about its run.
+func (l listed) brief() runlog.Header {
 	left, _ := strconv.ParseInt(l.countdown, 10, 64) // An invalid time sorts the run first.
-	h := runlog.Header{
-		RunID: l.runID, Root: l.root, Kind: runlog.KindDeployment, Stack: l.stack, Status: runlog.StatusOpen,
-		CreatedAt: time.Unix(lastSecond, -left).UTC(),
-		Failure:   &runlog.Failure{Code: "run_unreadable", Summary: "the run can't be read", Detail: cause.Error()},
-	}
+	h := runlog.Header{RunID: l.runID, Root: l.root, Kind: runlog.KindDeployment, Stack: l.stack, CreatedAt: time.Unix(lastSecond, -left).UTC()}
 	if l.stack.Name != "" {
 		h.Kind = runlog.KindStack
 	}
+	return h
+}
+
+// unreadable returns the header that a listing shows for a run whose run.json is damaged or has a newer format. The run counts as open,
+// so that nothing of it is collected.
+func (l listed) unreadable(cause error) runlog.Header {
+	h := l.brief()
+	h.Status = runlog.StatusOpen
+	h.Failure = &runlog.Failure{Code: "run_unreadable", Summary: "the run can't be read", Detail: cause.Error()}
 	return h
 }
 
@@ -107,11 +111,18 @@ func (s *Store) unlistOpen(ctx context.Context, h runlog.Header) {
 	_ = s.Objects.Delete(context.WithoutCancel(ctx), openPrefix+entryOf(h), objectstore.Condition{})
 }
 
-// listPage is the number of keys that S3 returns for one request.
-const listPage = 1000
+const (
+	// listPage is the number of keys that S3 returns for one request.
+	listPage = 1000
+	// pastRoot is how many older entries a listing of a deployment's runs examines after that of the deployment itself. Its other runs are
+	// newer, unless a process with a slower clock has created them during a recovery.
+	pastRoot = 250
+	// readsAtOnce is how many headers, operations or events one call reads at once.
+	readsAtOnce = 64
+)
 
 // ListRuns implements runlog.Store. It reads the list from the newest run on, at one request for a thousand entries, until it has reached
-// the filter's limit. It reads only the headers of the runs that match the filter.
+// the filter's limit or passed its root. It reads only the headers of the runs that match the filter.
 func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	out, err := s.listRuns(ctx, f)
 	if err != nil {
@@ -121,28 +132,40 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 }
 
 func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
-	prefix := listPrefix
-	if f.Open {
-		prefix = openPrefix
-	}
-	var bounds objectstore.Bounds
-	if f.Limit > 0 {
-		bounds.Limit = listPage
-	}
+	list := &listing{objects: s.Objects, filter: f}
 	var out []runlog.Header
-	for {
-		infos, err := s.Objects.List(ctx, prefix, bounds)
+	counted := 0
+	full := func() bool { return f.Limit > 0 && counted == f.Limit }
+
+	// An entry may have no run, as when a lifecycle rule has expired it. Each further round therefore reads more than is missing.
+	for spare := 0; !full(); spare = readsAtOnce {
+		wanted := 0
+		if f.Limit > 0 {
+			wanted = f.Limit - counted + spare
+		}
+		entries, err := list.take(ctx, wanted)
 		if err != nil {
 			return nil, err
 		}
-		if out, err = s.appendMatching(ctx, out, prefix, infos, f); err != nil {
-			return nil, err
-		}
-		if f.Limit <= 0 || len(out) >= f.Limit || len(infos) < listPage {
+		if len(entries) == 0 {
 			break
 		}
-		bounds.After = infos[len(infos)-1].Key
+
+		found, err := s.headers(ctx, entries, f)
+		if err != nil {
+			return nil, err
+		}
+		for _, h := range found {
+			if full() {
+				break
+			}
+			out = append(out, h)
+			if f.Counts(h.RunID, h.Root) {
+				counted++
+			}
+		}
 	}
+
 	// Break ties in the creation time by run ID. Then remove duplicates, because a rejected CreateRun may have left a second list entry for a
 	// run.
 	slices.SortStableFunc(out, func(a, b runlog.Header) int {
@@ -151,39 +174,84 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	return slices.CompactFunc(out, func(a, b runlog.Header) bool { return a.RunID == b.RunID }), nil
 }
 
-// appendMatching appends the headers of the listed runs that match the filter, until out has reached the filter's limit.
-func (s *Store) appendMatching(ctx context.Context, out []runlog.Header, prefix string, infos []objectstore.Info, f runlog.Filter) ([]runlog.Header, error) {
-	var entries []listed
+// listing reads the entries that match a filter, newest first, and requests each page only when it is needed.
+type listing struct {
+	objects objectstore.Store
+	filter  runlog.Filter
+
+	// matching has the entries that have been read and not yet taken, and after is the last key that has been read.
+	matching []listed
+	after    string
+	// sinceRoot counts the entries from that of the filter's root on.
+	sinceRoot int
+	ended     bool
+}
+
+// take returns the next entries, until n of them count towards the filter's limit. If n is not positive, it returns all that are left.
+func (l *listing) take(ctx context.Context, n int) (taken []listed, _ error) {
+	for counted := 0; n <= 0 || counted < n; {
+		switch {
+		case len(l.matching) > 0:
+			next := l.matching[0]
+			l.matching = l.matching[1:]
+			taken = append(taken, next)
+			if l.filter.Counts(next.runID, next.root) {
+				counted++
+			}
+		case l.ended:
+			return taken, nil
+		default:
+			if err := l.readPage(ctx); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return taken, nil
+}
+
+func (l *listing) readPage(ctx context.Context) error {
+	f := l.filter
+	prefix := listPrefix
+	if f.Open {
+		prefix = openPrefix
+	}
+
+	bounds := objectstore.Bounds{After: l.after}
+	if f.Limit > 0 || (f.Root != "" && !f.Open) {
+		bounds.Limit = listPage
+	}
+	infos, err := l.objects.List(ctx, prefix, bounds)
+	if err != nil {
+		return err
+	}
+
 	for _, info := range infos {
-		l, err := readEntry(prefix, info.Key)
+		entry, err := readEntry(prefix, info.Key)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if l.matches(f) {
-			entries = append(entries, l)
+		if entry.matches(f) {
+			l.matching = append(l.matching, entry)
 		}
+		if l.sinceRoot > 0 || entry.runID == f.Root {
+			l.sinceRoot++
+		}
+		l.after = info.Key
 	}
-	for len(entries) > 0 && (f.Limit <= 0 || len(out) < f.Limit) {
-		n := len(entries)
-		if f.Limit > 0 {
-			n = min(n, f.Limit-len(out))
-		}
-		found, err := s.headers(ctx, entries[:n], f)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, found...)
-		entries = entries[n:]
-	}
-	return out, nil
+	l.ended = bounds.Limit == 0 || len(infos) < listPage || l.sinceRoot > pastRoot
+	return nil
 }
 
 // headers reads the headers of runs, and omits those that don't exist or don't match the filter.
 func (s *Store) headers(ctx context.Context, entries []listed, f runlog.Filter) ([]runlog.Header, error) {
 	found := make([]runlog.Header, len(entries))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallel)
+	group.SetLimit(readsAtOnce)
 	for i, l := range entries {
+		if !f.Counts(l.runID, l.root) {
+			found[i] = l.brief()
+			continue
+		}
 		group.Go(func() error {
 			doc, _, err := s.read(ctx, l.runID)
 			switch {

@@ -113,7 +113,7 @@ func (s *Store) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 	if err == nil {
 		var group *errgroup.Group
 		group, ctx = errgroup.WithContext(ctx)
-		group.SetLimit(parallel)
+		group.SetLimit(readsAtOnce)
 		for i, id := range ids {
 			group.Go(func() (err error) {
 				out[i], err = s.op(ctx, runID, id, doc.Ops[id])

@@ -14,6 +14,7 @@ var listTests = contract.Promises[runlog.Store]{
 	"runs are listed newest first":                 listOrder,
 	"open runs are listed without the closed ones": listOpen,
 	"a filter narrows by every member that is set": listFilter,
+	"with brief children, only root runs count":    listBrief,
 }
 
 func wantRuns(t *testing.T, s runlog.Store, f runlog.Filter, want ...string) {
@@ -116,4 +117,32 @@ func listFilter(t *testing.T, s runlog.Store) {
 	wantRuns(t, s, runlog.Filter{Stack: addrs.StackRef{Account: "222222222222"}}, "f2")
 	wantRuns(t, s, runlog.Filter{Stack: stack("None")})
 	wantRuns(t, s, runlog.Filter{Root: "none"})
+}
+
+func listBrief(t *testing.T, s runlog.Store) {
+	for i, id := range []string{"d1", "a1", "d2", "a2", "b2", "d3", "a3"} {
+		h := header(id)
+		h.CreatedAt = at(i)
+		h.Root = "d" + id[1:]
+		h.Kind = runlog.KindStack
+		h.Stack = stack(id[:1])
+		if h.Root == id {
+			h.Kind = runlog.KindDeployment
+			h.Stack = addrs.StackRef{}
+		}
+		create(t, s, h)
+	}
+	wantRuns(t, s, runlog.Filter{BriefChildren: true, Limit: 2}, "a3", "d3", "b2", "a2", "d2")
+	wantRuns(t, s, runlog.Filter{BriefChildren: true}, "a3", "d3", "b2", "a2", "d2", "a1", "d1")
+
+	runs, err := s.ListRuns(ctx(), runlog.Filter{BriefChildren: true, Limit: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	child := runs[0]
+	equal(t, "root of the child", child.Root, "d3")
+	equal(t, "kind of the child", child.Kind, runlog.KindStack)
+	equal(t, "stack of the child", child.Stack, stack("a"))
+	equal(t, "creation of the child", child.CreatedAt.UTC(), at(6).UTC())
+	equal(t, "status of the root", runs[1].Status, header("d3").Status)
 }

@@ -38,6 +38,9 @@ const (
 	eventEntry  = "the event"
 )
 
+// errEnough ends a query that has returned the wanted rows.
+var errEnough = errors.New("enough rows were read")
+
 // New prepares a run log on db. It does not close db.
 func New(db *sql.DB) (*Store, error) {
 	s := &Store{db: db, group: localdb.NewGroup(db)}
@@ -154,21 +157,29 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		query += " WHERE " + strings.Join(where, " AND ")
 	}
 	query += " ORDER BY created DESC, run_id DESC"
-	if f.Limit > 0 {
+	if f.Limit > 0 && !f.BriefChildren {
 		query += " LIMIT ?"
 		args = append(args, f.Limit)
 	}
 	var out []runlog.Header
-	err := each(ctx, func() (*sql.Rows, error) { out = nil; return s.db.QueryContext(ctx, query, args...) },
+	var counted int
+	err := each(ctx, func() (*sql.Rows, error) { out, counted = nil, 0; return s.db.QueryContext(ctx, query, args...) },
 		func(rows *sql.Rows) error {
 			var h runlog.Header
 			if err := scan(rows, headerEntry, &h, &h.Version); err != nil {
 				return err
 			}
 			out = append(out, h)
+
+			if f.Counts(h.RunID, h.Root) {
+				counted++
+			}
+			if f.Limit > 0 && counted == f.Limit {
+				return errEnough
+			}
 			return nil
 		})
-	if err != nil {
+	if err != nil && !errors.Is(err, errEnough) {
 		return nil, fmt.Errorf("listing runs: %w", err)
 	}
 	return out, nil
