@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -51,6 +52,19 @@ func purposeOf(cmd *cobra.Command) locate.Purpose {
 	return locate.ToFindRuns
 }
 
+// listingOnce lets a short command look up the stacks that it names with one listing: of their runs with a control plane, and otherwise of
+// the states. A command that goes on running, or that changes the states itself, gets the plane as it is.
+func listingOnce(cmd *cobra.Command, p plane.Plane) plane.Plane {
+	name := commandName(cmd)
+	switch {
+	case p.Capabilities().Reports != nil && purposeOf(cmd) != locate.ToFindRuns && name != "state browse":
+		return locate.ListingRunsOnce(p)
+	case p.Capabilities().Reports == nil && slices.Contains([]string{"outputs", "events", "state show", "state pull", "runs list"}, name):
+		return locate.ListingStatesOnce(p)
+	}
+	return p
+}
+
 // connect opens the Plane of the mode that the flags select.
 func (inv *invocation) connect(ctx context.Context) (*backend, error) {
 	return inv.connectWith(ctx, *inv.global)
@@ -62,7 +76,7 @@ func (inv *invocation) connectWith(ctx context.Context, g GlobalFlags) (*backend
 	if err != nil {
 		return nil, markIfModeNeeded(err)
 	}
-	b := newBackend(inv, resume.Wrap(plane, func(message string) { inv.Streams.Notice("%s", message) }))
+	b := newBackend(inv, listingOnce(inv.cmd, resume.Wrap(plane, func(message string) { inv.Streams.Notice("%s", message) })))
 	can := b.plane.Capabilities()
 	if b.selector.Home, err = homeOf(ctx, b.plane, &g); err != nil {
 		b.close(&err)

@@ -211,7 +211,7 @@ func runsOfRollout(r *views.RolloutDocument) (ids []string) {
 // runToDiagnose resolves the argument of the diagnose or console command to a run ID.
 func runToDiagnose(ctx context.Context, b *backend, word string) (string, error) {
 	return byRunOrStack(ctx, b, word, func(s locate.Scope, word string) (string, error) {
-		return s.RunToDiagnose(ctx, locate.WithUnbegun(b.plane, b.plane.Log()), word)
+		return s.RunToDiagnose(ctx, b.plane, locate.WithUnbegun(b.plane, b.plane.Log()), word)
 	})
 }
 

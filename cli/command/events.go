@@ -3,11 +3,13 @@ package command
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -54,23 +56,13 @@ func runEvents(ctx context.Context, inv *invocation, f *eventsFlags, args []stri
 	if err != nil {
 		return err
 	}
-	header, earlier, err := b.selector.Scope.FindRun(ctx, log, stack, f.Run)
+	header, earlier, err := b.selector.Scope.FindRun(ctx, b.plane, log, stack, f.Run)
 	if err != nil {
 		return err
 	}
-	family := []runlog.Header{header}
-	if header.Kind != runlog.KindDeployment {
-		if family, err = withNested(ctx, b.plane.Log(), header); err != nil {
-			return err
-		}
-	}
-	var list []runlog.Event
-	for _, h := range family {
-		events, err := log.Events(ctx, h.RunID, "")
-		if err != nil {
-			return fmt.Errorf("reading the events of run %s: %w", h.RunID, err)
-		}
-		list = append(list, events...)
+	list, err := eventsWithNested(ctx, b, log, header)
+	if err != nil {
+		return err
 	}
 	views.SortEvents(list)
 	if f.JSON {
@@ -100,4 +92,33 @@ func runEvents(ctx context.Context, inv *invocation, f *eventsFlags, args []stri
 		inv.Streams.Notice("  %s  %s  %s", h.RunID, h.Command, h.Result)
 	}
 	return nil
+}
+
+// eventsWithNested returns the events of a run. For the run of a stack, it adds those of the nested stacks.
+func eventsWithNested(ctx context.Context, b *backend, log runlog.Store, h runlog.Header) ([]runlog.Event, error) {
+	eventsOf := func(h runlog.Header) ([]runlog.Event, error) {
+		events, err := log.Events(ctx, h.RunID, "")
+		if err != nil {
+			return nil, fmt.Errorf("reading the events of run %s: %w", h.RunID, err)
+		}
+		return events, nil
+	}
+	if h.Kind == runlog.KindDeployment {
+		return eventsOf(h)
+	}
+
+	reading := parallel.Start(func() ([]runlog.Event, error) { return eventsOf(h) })
+	defer reading.Wait()
+
+	family, err := withNested(ctx, b.plane.Log(), h)
+	if err != nil {
+		return nil, err
+	}
+	nested, err := parallel.Map(family[1:], eventsOf)
+	if err != nil {
+		return nil, err
+	}
+
+	own, err := reading.Result()
+	return append(own, slices.Concat(nested...)...), err
 }

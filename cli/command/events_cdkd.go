@@ -6,11 +6,13 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -25,7 +27,10 @@ import (
 type sharedLog struct {
 	runlog.Store
 	states stackstate.Bucket
+	// others may be read only after a call of found.
 	others map[string]runlog.Header
+	// found waits for the search of the history files, and warns once if that has failed.
+	found func()
 	// reported holds the history events that were fetched through a control plane, by run ID.
 	reported map[string][]state.DeploymentEvent
 }
@@ -35,9 +40,17 @@ type sharedLog struct {
 // which means that the user passed --cdkd.
 func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) (runlog.Store, error) {
 	log := sharedLog{Store: b.plane.Log(), states: locate.StatesOf(b.plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
+	log.found = func() {}
 	if b.plane.Capabilities().Reports == nil {
-		if err := log.find(ctx, b.plane.States().Objects, stack, b.selector.Scope); err != nil {
-			b.Streams.Notice("Runs of cdkd are left out: %v", err)
+		within := b.selector.Scope
+		searched := log
+		finding := parallel.Start(func() (any, error) { return nil, searched.find(ctx, b.plane.States().Objects, stack, within) })
+
+		var warning sync.Once
+		log.found = func() {
+			if _, err := finding.Result(); err != nil {
+				warning.Do(func() { b.Streams.Notice("Runs of cdkd are left out: %v", err) })
+			}
 		}
 		return log, nil
 	}
@@ -89,15 +102,19 @@ func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack st
 // histories returns the stacks with the given name that may have history files. A stack qualifies if it has a state file. A destroyed stack
 // also qualifies if its history files are still in the state bucket, where the cdkd tool would store them.
 func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]addrs.StateAddress, error) {
+	folder := layout.DeploymentEvents.Prefix(l.states.Prefix(), stack)
+	listing := parallel.Start(func() ([]objectstore.Info, error) { return objects.List(ctx, folder, objectstore.Bounds{}) })
+	defer listing.Wait()
+
 	found, err := locate.Scope{}.Deployed(ctx, l.states, stack)
 	if err != nil {
 		return nil, err
 	}
-	folder := layout.DeploymentEvents.Prefix(l.states.Prefix(), stack)
-	files, err := objects.List(ctx, folder, objectstore.Bounds{})
+	files, err := listing.Result()
 	if err != nil {
 		return nil, err
 	}
+
 	for _, file := range files {
 		region, _, _ := strings.Cut(strings.TrimPrefix(file.Key, folder), "/")
 		ok := strings.HasPrefix(file.Key, layout.DeploymentEvents.Prefix(l.states.Prefix(), stack, region))
@@ -117,6 +134,7 @@ func cdkdTime(text string) time.Time {
 // ListRuns implements runlog.Store.
 func (l sharedLog) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	runs, err := l.Store.ListRuns(ctx, f)
+	l.found()
 	own := len(runs)
 	for id, h := range l.others {
 		if h.Stack.Name == f.Stack.Name && !slices.ContainsFunc(runs, func(own runlog.Header) bool { return own.RunID == id }) {
@@ -132,6 +150,7 @@ func (l sharedLog) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Head
 // Header implements runlog.Store.
 func (l sharedLog) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := l.Store.Header(ctx, runID)
+	l.found()
 	if other, known := l.others[runID]; known && errors.Is(err, runlog.ErrNotFound) {
 		return other, nil
 	}
@@ -141,6 +160,7 @@ func (l sharedLog) Header(ctx context.Context, runID string) (runlog.Header, err
 // UncachedHeader implements runlog.Store.
 func (l sharedLog) UncachedHeader(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := l.Store.UncachedHeader(ctx, runID)
+	l.found()
 	if other, known := l.others[runID]; known && errors.Is(err, runlog.ErrNotFound) {
 		return other, nil
 	}
@@ -150,6 +170,7 @@ func (l sharedLog) UncachedHeader(ctx context.Context, runID string) (runlog.Hea
 // Events implements runlog.Store.
 func (l sharedLog) Events(ctx context.Context, runID, after string) ([]runlog.Event, error) {
 	events, err := l.Store.Events(ctx, runID, after)
+	l.found()
 	h, known := l.others[runID]
 	if !known || len(events) > 0 || err != nil && !errors.Is(err, runlog.ErrNotFound) {
 		return events, err

@@ -8,14 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
+	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 )
 
@@ -61,21 +62,29 @@ func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (
 	if f.OnlyVersions {
 		return b.rollouts().listVersions(ctx)
 	}
+	if inv.json {
+		list, err := b.rollouts().newestRollouts(ctx, f.Limit)
+		if err != nil {
+			return fmt.Errorf("listing the rollouts: %w", err)
+		}
+		return views.WriteJSON(inv.Streams.Out, list)
+	}
+
+	reading := parallel.Start(func() (board.Board, error) { return b.plane.Capabilities().RolloutQueries.Board(ctx) })
+	defer reading.Wait()
+
 	list, err := b.rollouts().newestRollouts(ctx, f.Limit)
 	if err != nil {
 		return fmt.Errorf("listing the rollouts: %w", err)
 	}
-	if inv.json {
-		return views.WriteJSON(inv.Streams.Out, list)
-	}
-	b.rollouts().printBoard(ctx, list)
+	b.rollouts().printBoard(list, reading.Result)
 	return nil
 }
 
 // printBoard prints the list of rollouts and the board. The list needs no admission rule, so a board that can't be read is only a warning.
-func (rc rolloutClient) printBoard(ctx context.Context, list []eventlog.Listed) {
+func (rc rolloutClient) printBoard(list []eventlog.Listed, read func() (board.Board, error)) {
 	c := rc.plane.Capabilities()
-	shown, err := c.RolloutQueries.Board(ctx)
+	shown, err := read()
 
 	rc.streams.RolloutBoard(list, shown, cmp.Or(c.Clock, rc.clock).Now())
 	switch {
@@ -114,21 +123,14 @@ func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventl
 	if err != nil {
 		return nil, err
 	}
-	list := make([]eventlog.Listed, min(len(ids), limit))
-	var reading errgroup.Group
-	reading.SetLimit(8)
-	for i := range list {
-		reading.Go(func() error {
-			r := views.NewRolloutDocument(ids[i])
-			err := rc.readNewRolloutEvents(ctx, r)
-			if err == nil {
-				err = rc.observe(ctx, r)
-			}
-			list[i] = eventlog.ListedOf(r.Summary, r.Events)
-			return err
-		})
-	}
-	return list, reading.Wait()
+	return parallel.Map(ids[:min(len(ids), limit)], func(id string) (eventlog.Listed, error) {
+		r := views.NewRolloutDocument(id)
+		err := rc.readNewRolloutEvents(ctx, r)
+		if err == nil {
+			err = rc.observe(ctx, r)
+		}
+		return eventlog.ListedOf(r.Summary, r.Events), err
+	})
 }
 
 // show prints a rollout's events, what it is waiting for, and the plans that an approval would release.

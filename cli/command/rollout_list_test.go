@@ -41,7 +41,8 @@ func TestACallerWithoutARuleGetsTheListOfRolloutsWithoutTheBoard(t *testing.T) {
 	var out strings.Builder
 	client := clientWithBoard(&out, board.Activity{}, errors.New("no rule is for you"))
 
-	client.printBoard(t.Context(), []eventlog.Listed{{Summary: eventlog.Summary{ID: "270104114800008820"}}})
+	read := func() (board.Board, error) { return client.plane.Capabilities().RolloutQueries.Board(t.Context()) }
+	client.printBoard([]eventlog.Listed{{Summary: eventlog.Summary{ID: "270104114800008820"}}}, read)
 
 	for _, want := range []string{"270104114800008820", "no rule is for you"} {
 		if !strings.Contains(out.String(), want) {

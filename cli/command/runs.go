@@ -33,7 +33,7 @@ run of its own.`,
 
 func (b *backend) findRun(ctx context.Context, word string) (runlog.Header, error) {
 	return byRunOrStack(ctx, b, word, func(s locate.Scope, word string) (runlog.Header, error) {
-		return s.ResolveRun(ctx, locate.WithUnbegun(b.plane, b.plane.Log()), word)
+		return s.ResolveRun(ctx, b.plane, locate.WithUnbegun(b.plane, b.plane.Log()), word)
 	})
 }
 

@@ -189,16 +189,31 @@ func withRequesters(ctx context.Context, log runlog.Store, entries []views.RunEn
 	for _, h := range listed {
 		byID[h.RunID] = h
 	}
-	for i, e := range entries {
+
+	var missing []string
+	for _, e := range entries {
 		id := byID[e.RunID].Root
-		root, known := byID[id]
-		if !known && id != "" {
-			var err error
-			if root, err = log.Header(ctx, id); err != nil && !errors.Is(err, runlog.ErrNotFound) {
-				return fmt.Errorf("reading the header of run %s: %w", id, err)
-			}
-			byID[id] = root
+		if _, known := byID[id]; !known && id != "" {
+			missing = append(missing, id)
 		}
+	}
+	missing = collections.SortUnique(missing)
+	roots, err := parallel.Map(missing, func(id string) (runlog.Header, error) {
+		root, err := log.Header(ctx, id)
+		if err != nil && !errors.Is(err, runlog.ErrNotFound) {
+			return root, fmt.Errorf("reading the header of run %s: %w", id, err)
+		}
+		return root, nil
+	})
+	if err != nil {
+		return err
+	}
+	for i, id := range missing {
+		byID[id] = roots[i]
+	}
+
+	for i, e := range entries {
+		root := byID[byID[e.RunID].Root]
 		entries[i].Audit = cmp.Or(e.Audit, root.Audit)
 		if root.RunID != e.RunID {
 			entries[i].RequestedAt = root.CreatedAt

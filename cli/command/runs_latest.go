@@ -1,10 +1,13 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
@@ -58,15 +61,17 @@ var (
 
 // find returns the run or the rollout that was started last. On a control plane, it leaves out those of other teams.
 func (n newest) find(ctx context.Context, b *backend, onlyRollouts bool) (runOrRollout, error) {
-	rollout, err := n.findRollout(ctx, b.rollouts())
-	if err != nil {
-		return runOrRollout{}, err
-	}
 	var run runlog.Header
+	var finding errgroup.Group
 	if !onlyRollouts {
-		if run, err = n.findRun(ctx, b); err != nil {
-			return runOrRollout{}, err
-		}
+		finding.Go(func() (err error) {
+			run, err = n.findRun(ctx, b)
+			return err
+		})
+	}
+	rollout, err := n.findRollout(ctx, b.rollouts())
+	if err := cmp.Or(err, finding.Wait()); err != nil {
+		return runOrRollout{}, err
 	}
 
 	switch {
@@ -105,12 +110,26 @@ func (n newest) findRollout(ctx context.Context, rc rolloutClient) (*views.Rollo
 
 // findRun returns an empty header if the command can act on no run. It leaves out the runs that are a part of another run or of a rollout.
 func (n newest) findRun(ctx context.Context, b *backend) (runlog.Header, error) {
-	runs, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: n.open, Limit: locate.ListedRuns})
-	if err != nil {
-		return runlog.Header{}, fmt.Errorf("listing the runs: %w", err)
+	first := locate.FewRuns
+	if n.open { // There are few of them.
+		first = locate.ListedRuns
 	}
-	locate.NewestFirst(runs)
 
+	for limit := range locate.Widening(first, locate.ListedRuns) {
+		found, err := listNewestRuns(ctx, b.plane.Log(), nil, runlog.Filter{Open: n.open, BriefChildren: !n.open, Limit: limit})
+		if err != nil {
+			return runlog.Header{}, err
+		}
+
+		if h := n.firstOf(b, found.runs); h.RunID != "" || found.since.IsZero() {
+			return h, nil
+		}
+	}
+	return runlog.Header{}, nil
+}
+
+// firstOf is findRun for a list of runs.
+func (n newest) firstOf(b *backend, runs []runlog.Header) runlog.Header {
 	principal := b.plane.Capabilities().Principal
 	inAccount := locate.Scope{Account: b.selector.Scope.Account}.Has
 	for _, h := range runs {
@@ -123,10 +142,10 @@ func (n newest) findRun(ctx context.Context, b *backend) (runlog.Header, error) 
 		isOwn := principal == "" || sameRole(by.Principal, principal)
 		isHere := inAccount(h.Stack) && (len(by.Stacks) == 0 || slices.ContainsFunc(audit.Stacks(&by), inAccount))
 		if !isPart && isOwn && isHere && n.run(h) {
-			return h, nil
+			return h
 		}
 	}
-	return runlog.Header{}, nil
+	return runlog.Header{}
 }
 
 // callersRollouts returns the IDs of the rollouts that "latest" can mean, newest first. On a control plane, those are the one that

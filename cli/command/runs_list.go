@@ -12,9 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
-	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -38,7 +36,8 @@ type runsListFlags struct {
 	// statuses has the values of --status, and standings what they mean.
 	statuses  []string
 	standings []standing.Standing
-	dead      deadRuns
+	// dead is the search for interrupted runs. It returns no error.
+	dead *parallel.Call[deadRuns]
 }
 
 func newRunsList(inv *invocation) *cobra.Command {
@@ -106,7 +105,19 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 
-	f.dead = findDeadRuns(ctx, b.plane)
+	f.dead = parallel.Start(func() (deadRuns, error) { return findDeadRuns(ctx, b.plane), nil })
+	defer f.dead.Wait()
+
+	showsRequests := len(f.standings) == 0 || standing.NeedsApproval.Is(f.standings...)
+	showsRollouts := len(stacks) == 0 && f.resource == "" && !f.audit.given() && showsRequests && !f.JSON
+	rollouts := parallel.Start(func() ([]string, error) {
+		if !showsRollouts {
+			return nil, nil
+		}
+		return findWaitingRollouts(ctx, b), nil
+	})
+	defer rollouts.Wait()
+
 	entries, gap, err := findRuns(ctx, b, f, stacks)
 	if err == nil && len(entries) == 0 && f.resource != "" && f.Stack == "" {
 		if stacks, err = selectStageOrGlob(ctx, b, f); len(stacks) > 0 {
@@ -117,7 +128,8 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 
-	f.dead.report(inv.Streams, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
+	dead, _ := f.dead.Result()
+	dead.report(inv.Streams, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
 	if gap != "" {
 		defer inv.Streams.Notice("%s", gap) // It follows the table.
 	}
@@ -131,16 +143,17 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 	} else {
 		inv.Streams.RunTable(entries)
 	}
-	showsRequests := len(f.standings) == 0 || standing.NeedsApproval.Is(f.standings...)
-	if len(stacks) == 0 && f.resource == "" && !f.audit.given() && showsRequests {
-		noticeWaitingRollouts(ctx, b)
+
+	waiting, _ := rollouts.Result()
+	for _, id := range waiting {
+		inv.Streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", id, id)
 	}
 	return nil
 }
 
-// noticeWaitingRollouts names those of the newest rollouts that wait for an approval of their own, because no run shows that request. The
+// findWaitingRollouts returns those of the newest rollouts that wait for an approval of their own, because no run shows that request. The
 // list of runs is useful without them, so a failed read is ignored.
-func noticeWaitingRollouts(ctx context.Context, b *backend) {
+func findWaitingRollouts(ctx context.Context, b *backend) (waiting []string) {
 	log := eventlog.Log{Store: b.plane.Log()}
 	ids, _ := log.IDs(ctx)
 	ids = ids[:min(len(ids), defaultListedRuns)]
@@ -153,9 +166,10 @@ func noticeWaitingRollouts(ctx context.Context, b *backend) {
 			continue
 		}
 		if eventlog.PendingOf(s) != nil {
-			b.Streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", ids[i], ids[i])
+			waiting = append(waiting, ids[i])
 		}
 	}
+	return waiting
 }
 
 // findRuns returns the runs of some stacks, or of all stacks, from the source that the flags need. See cut for gap.
@@ -184,15 +198,10 @@ func recentRuns(ctx context.Context, log runlog.Store, stack addrs.StackRef, f *
 	return all, nil
 }
 
-// cut applies --status and the limit to the runs that were found, newest first. searched is how many runs recentRuns has returned, or 0. gap is the
+// cut applies --status and the limit to the runs that were found, newest first. searched is how many runs were listed, or 0. gap is the
 // notice that the list needs if it is not complete.
 func (f *runsListFlags) cut(found []views.RunEntry, searched int) (shown []views.RunEntry, gap string) {
-	for i := range found {
-		f.dead.mark(&found[i])
-	}
-	if len(f.standings) > 0 {
-		found = slices.DeleteFunc(found, func(e views.RunEntry) bool { return !e.Standing.Is(f.standings...) })
-	}
+	found = f.withStatus(found)
 
 	shown = []views.RunEntry{}
 	for i, e := range found {
@@ -210,71 +219,15 @@ func (f *runsListFlags) cut(found []views.RunEntry, searched int) (shown []views
 	return shown, gap
 }
 
-// withOpenRuns adds the runs that have not ended to the recent ones, together with the runs of their stacks.
-func withOpenRuns(ctx context.Context, log runlog.Store, recent []runlog.Header) ([]runlog.Header, error) {
-	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
-	if err != nil {
-		return nil, fmt.Errorf("listing the open runs: %w", err)
+// withStatus marks the entries of interrupted runs, and returns the entries that --status selects. It modifies found.
+func (f *runsListFlags) withStatus(found []views.RunEntry) []views.RunEntry {
+	dead, _ := f.dead.Result()
+	for i := range found {
+		dead.mark(&found[i])
 	}
 
-	listed := collections.Set(collections.Map(recent, func(h runlog.Header) string { return h.RunID }))
-	older := slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Root != h.RunID || listed[h.RunID] })
-	families, err := parallel.Map(older, func(h runlog.Header) ([]runlog.Header, error) {
-		return log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
-	})
-	if err != nil {
-		return nil, fmt.Errorf("listing the stacks of the open runs: %w", err)
+	if len(f.standings) == 0 {
+		return found
 	}
-
-	all := slices.Concat(recent, older, slices.Concat(families...))
-	locate.NewestFirst(all)
-	return all, nil
-}
-
-// loggedRuns returns the newest runs of the run log. See cut for gap.
-func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.StackRef) (_ []views.RunEntry, gap string, _ error) {
-	history := runchanges.NewHistory(b.plane)
-	b.findDirectRuns(ctx, history, stacks)
-	lists, err := parallel.Map(orAllStacks(stacks), func(stack addrs.StackRef) ([]runlog.Header, error) {
-		return recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.Clock.Now())
-	})
-	if err != nil {
-		return nil, "", err
-	}
-	searched := slices.Max(collections.Map(lists, func(list []runlog.Header) int { return len(list) }))
-	all := slices.Concat(lists...)
-	locate.NewestFirst(all)
-
-	// The runs of other stacks and the callers' queries can push a waiting run out of the recent ones.
-	if f.keepOpen && len(stacks) == 0 && searched >= locate.ListedRuns {
-		if all, err = withOpenRuns(ctx, history, all); err != nil {
-			return nil, "", err
-		}
-	}
-
-	// A request may have several of the stacks, and an open run may be in several listings.
-	all = slices.CompactFunc(all, func(a, b runlog.Header) bool { return a.RunID == b.RunID })
-	children := map[string][]runlog.Header{}
-	for _, h := range all {
-		if h.Kind == runlog.KindStack {
-			children[h.Root] = append(children[h.Root], h)
-		}
-	}
-	entries := []views.RunEntry{}
-	for _, h := range all {
-		if !f.All && (locate.ChangesNothing(h) || f.Stack == "" && h.Root != h.RunID) {
-			continue
-		}
-		of := children[h.RunID]
-		if h.Kind == runlog.KindStack {
-			of = []runlog.Header{h}
-		}
-		if e := runEntry(h, of); b.selector.Scope.Account == "" || slices.Contains(e.Accounts, b.selector.Scope.Account) {
-			e.Direct = history.IsDirect(h.RunID)
-			entries = append(entries, e)
-		}
-	}
-
-	entries, gap = f.cut(entries, searched)
-	return entries, gap, withRequesters(ctx, history, entries, all)
+	return slices.DeleteFunc(found, func(e views.RunEntry) bool { return !e.Standing.Is(f.standings...) })
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -63,14 +64,14 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 	history := runchanges.NewHistory(b.plane)
 	searched := map[string]bool{}
 	h, err := byRunOrStack(ctx, b, s.run, func(within locate.Scope, word string) (runlog.Header, error) {
-		if h, err := history.Header(ctx, word); !errors.Is(err, runlog.ErrNotFound) {
-			return h, err
-		}
-		if !searched[word] {
+		if b.plane.Capabilities().Queries != nil && !searched[word] {
+			if h, err := history.Header(ctx, word); !errors.Is(err, runlog.ErrNotFound) {
+				return h, err
+			}
 			searched[word] = true
 			b.findDirectRuns(ctx, history, []addrs.StackRef{{Account: within.Account, Name: word}}, word)
 		}
-		return within.ResolveRun(ctx, locate.WithUnbegun(b.plane, history), word)
+		return within.ResolveRun(ctx, b.plane, locate.WithUnbegun(b.plane, history), word)
 	})
 	if errors.Is(err, locate.ErrNoRun) {
 		h, err = expiredRun(ctx, b, s.run, err)
@@ -78,13 +79,21 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 	if err != nil {
 		return err
 	}
+
+	changes := func() (pastChanges, error) { return readChanges(ctx, b, history, h) }
+	if h.Status == runlog.StatusClosed && h.Command != runlog.CommandPlan && !history.IsDirect(h.RunID) {
+		reading := parallel.Start(changes)
+		defer reading.Wait()
+		changes = reading.Result
+	}
+
 	doc, err := describeRun(ctx, history, h)
 	if err != nil {
 		return err
 	}
 	doc.Direct = history.IsDirect(h.RunID)
 	noteInterrupted(ctx, b, &doc)
-	if err := addChanges(ctx, b, history, &doc); err != nil {
+	if err := addChanges(ctx, b, history, &doc, changes); err != nil {
 		inv.Streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "plan_unreadable", Summary: "the run's diff can't be read", Detail: err.Error()}})
 	}
 	if request, known := inv.requests.Load(h.Root); known {
@@ -134,31 +143,65 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.
 		stacks = slices.DeleteFunc(list, func(c runlog.Header) bool { return c.RunID == h.RunID })
 	}
 	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h, stacks)}
+	if h.Cancelled() {
+		doc.Next = strings.Join(cancellationAdvice(h, stacks), "\n")
+	}
+
+	reading := parallel.Start(func() ([]views.StackRunDocument, error) {
+		return parallel.Map(stacks, func(listed runlog.Header) (views.StackRunDocument, error) { return describeStackRun(ctx, log, listed) })
+	})
+	defer reading.Wait()
+
 	entry := []views.RunEntry{doc.RunEntry}
 	if err := withRequesters(ctx, log, entry, []runlog.Header{h}); err != nil {
 		return doc, err
 	}
 	doc.RunEntry = entry[0]
-	if h.Cancelled() {
-		doc.Next = strings.Join(cancellationAdvice(h, stacks), "\n")
-	}
-	for _, listed := range stacks {
-		// Read the header again. The copy in stacks came from a listing, which is eventually consistent and may be out of date.
-		s, err := log.Header(ctx, listed.RunID)
+
+	runs, err := reading.Result()
+	doc.Runs = append(doc.Runs, runs...)
+	return doc, err
+}
+
+// describeStackRun reads the operations of a stack's run.
+func describeStackRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.StackRunDocument, error) {
+	// Read an open run's header again, because the listing may be out of date. The operations follow it, so that they are complete if the
+	// run has ended. Only Header has the unmasked failure for the caller of a control plane.
+	if h.Status != runlog.StatusClosed || h.Failure != nil {
+		current, err := log.Header(ctx, h.RunID)
 		if err != nil {
-			return doc, fmt.Errorf("reading the header of run %s: %w", listed.RunID, err)
+			return views.StackRunDocument{}, fmt.Errorf("reading the header of run %s: %w", h.RunID, err)
 		}
-		ops, err := log.Ops(ctx, s.RunID)
-		if err != nil {
-			return doc, fmt.Errorf("reading the journal of run %s: %w", s.RunID, err)
-		}
-		doc.Runs = append(doc.Runs, views.NewStackRunDocument(s, ops))
+		h = current
 	}
-	return doc, nil
+
+	ops, err := log.Ops(ctx, h.RunID)
+	if err != nil {
+		return views.StackRunDocument{}, fmt.Errorf("reading the journal of run %s: %w", h.RunID, err)
+	}
+	return views.NewStackRunDocument(h, ops), nil
+}
+
+// pastChanges is what the events and the stored plans say about a run and its child runs.
+type pastChanges struct {
+	// runs is nil if the events can't be read.
+	runs   []*timeline.Run
+	values runchanges.Values
+}
+
+// readChanges returns the runs even if their values can't be read.
+func readChanges(ctx context.Context, b *backend, log runlog.Store, h runlog.Header) (pastChanges, error) {
+	past := timeline.Of(h)
+	if err := past.Refresh(ctx, log); err != nil {
+		return pastChanges{}, err
+	}
+
+	values, err := runchanges.Read(ctx, b.plane, past.Runs, runchanges.Values{})
+	return pastChanges{runs: past.Runs, values: values}, err
 }
 
 // addChanges adds a run's diff to its description, and to each operation the construct path, the changed properties and the effect.
-func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.RunDetailDocument) (err error) {
+func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.RunDetailDocument, read func() (pastChanges, error)) (err error) {
 	if doc.Command == runlog.CommandPlan {
 		doc.Plan, err = runchanges.Plans(ctx, b.plane, doc.RunID)
 		return err
@@ -169,16 +212,15 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 	if len(doc.Runs) == 0 {
 		return nil
 	}
-	past := timeline.New(doc.RunID)
-	if err := past.Refresh(ctx, log); err != nil {
+	past, err := read()
+	if past.runs == nil {
 		return err
 	}
 	byID := map[string]*timeline.Run{}
-	for _, run := range past.Runs {
+	for _, run := range past.runs {
 		byID[run.RunID] = run
 	}
-	values, err := runchanges.Read(ctx, b.plane, past.Runs, runchanges.Values{})
-	effects := runchanges.NewEffects(log, past.Runs...)
+	effects := runchanges.NewEffects(log, past.runs...)
 	lacking := false
 	for _, r := range doc.Runs {
 		run := byID[r.RunID]
@@ -198,10 +240,10 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 			r.Operations[i].Properties = runchanges.PropertiesOf(op)
 			r.Operations[i].Effect = effect
 		}
-		if view, ok := values.View(run); ok {
+		if view, ok := past.values.View(run); ok {
 			doc.Plan = append(doc.Plan, view)
 		}
-		lacking = lacking || values.Lacks(run)
+		lacking = lacking || past.values.Lacks(run)
 	}
 	switch {
 	case err != nil || !lacking:

@@ -2,10 +2,12 @@ package locate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -33,6 +35,14 @@ type Addresses struct {
 // IsKnownStack reports whether a stack with the given name has runs, state or a lock. It also returns true if a read fails, so that the
 // command continues and reports the error itself.
 func IsKnownStack(ctx context.Context, plane Plane, name string) bool {
+	// One listing finds most stacks, whereas the run log may have to be read to its end.
+	if plane.Capabilities().Reports == nil {
+		refs, err := plane.States().List(ctx)
+		if err != nil || slices.ContainsFunc(refs, func(ref state.Ref) bool { return ref.Stack == name }) {
+			return true
+		}
+	}
+
 	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Name: name}, Limit: 1})
 	if err != nil || len(runs) > 0 || name == "" {
 		return true

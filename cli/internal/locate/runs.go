@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -22,14 +23,25 @@ const ListedRuns = 500
 var ErrNoRun = errors.New("no run")
 
 // ResolveRun finds a run by its ID, or by a prefix or suffix of its ID. For a stack's name, it returns the stack's current or latest run.
-func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (runlog.Header, error) {
+func (s Scope) ResolveRun(ctx context.Context, plane Plane, log runlog.Store, word string) (runlog.Header, error) {
+	ofStack := func() ([]runlog.Header, error) {
+		return s.newestRuns(ctx, plane, log, addrs.StackRef{Account: s.Account, Name: word}, func(runs []runlog.Header) bool {
+			return slices.ContainsFunc(Changes(runs), func(h runlog.Header) bool { return s.Has(h.Stack) })
+		})
+	}
+	if !wholeRunID.MatchString(word) {
+		listing := parallel.Start(ofStack)
+		defer listing.Wait()
+		ofStack = listing.Result
+	}
+
 	h, err := log.Header(ctx, word)
 	if err == nil || !errors.Is(err, runlog.ErrNotFound) {
 		return h, err
 	}
-	of, err := log.ListRuns(ctx, runlog.Filter{Stack: addrs.StackRef{Account: s.Account, Name: word}, Limit: ListedRuns})
+	of, err := ofStack()
 	if err != nil {
-		return h, fmt.Errorf("listing the runs of stack %s: %w", word, err)
+		return h, err
 	}
 	if of = Changes(of); len(of) > 0 {
 		// Filter the runs by region only if the stack has runs in that region. Otherwise the user may have passed --region only to say
@@ -131,6 +143,9 @@ func groupNestedRuns(list []runlog.Header) []runlog.Header {
 	return out
 }
 
+// wholeRunID matches the IDs that Slipway gives its runs. No stack has such a name.
+var wholeRunID = regexp.MustCompile(`^\d{8}T\d{9}Z-[0-9a-f]+$`)
+
 // executionOfRun matches the run ID at the end of the name of a Step Functions execution. The function execution.Name builds those names.
 var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 
@@ -200,15 +215,19 @@ const recentRuns = 100
 
 // RunToDiagnose returns the ID of the run that a word names. A deploy has one parent run and a child run for each stack. Unlike ResolveRun, this
 // method also finds a parent run that was rejected before any child run started.
-func (s Scope) RunToDiagnose(ctx context.Context, log runlog.Store, word string) (string, error) {
+func (s Scope) RunToDiagnose(ctx context.Context, plane Plane, log runlog.Store, word string) (string, error) {
+	if m := executionOfRun.FindStringSubmatch(word); m != nil {
+		word = m[1]
+	}
+
+	resolving := parallel.Start(func() (runlog.Header, error) { return s.ResolveRun(ctx, plane, log, word) })
+	defer resolving.Wait()
+
 	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: recentRuns})
 	if err != nil {
 		return "", fmt.Errorf("listing the runs: %w", err)
 	}
 	NewestFirst(latest)
-	if m := executionOfRun.FindStringSubmatch(word); m != nil {
-		word = m[1]
-	}
 	refuses := func(d diag.Diagnostic) bool { return s.isErrorFor(d, word) }
 	for _, h := range latest {
 		if slices.ContainsFunc(h.Diagnostics, refuses) && (Scope{Account: s.Account}).Has(h.Stack) {
@@ -218,7 +237,7 @@ func (s Scope) RunToDiagnose(ctx context.Context, log runlog.Store, word string)
 			break
 		}
 	}
-	h, err := s.ResolveRun(ctx, log, word)
+	h, err := resolving.Result()
 	if h.Failure.NotBegun() {
 		// This stack's deploy never started, because of a problem in another stack. Diagnose the parent run, which covers all the stacks.
 		return h.Root, err

@@ -17,10 +17,17 @@ const maxOtherRuns = 5
 
 // FindRun returns the stack's run that runID identifies. If runID is empty, it returns the stack's latest run, and also a short list of the stack's
 // other runs, newest first.
-func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
-	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack), Limit: ListedRuns})
+func (s Scope) FindRun(ctx context.Context, plane Plane, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
+	if runID != "" {
+		return s.runOfStack(ctx, plane, log, stack, runID)
+	}
+
+	runs, err := s.newestRuns(ctx, plane, log, s.filter(stack), func(runs []runlog.Header) bool {
+		runs = slices.DeleteFunc(slices.Clone(runs), func(h runlog.Header) bool { return h.Command == runlog.CommandPlan })
+		return len(runs) > maxOtherRuns && slices.ContainsFunc(runs, func(h runlog.Header) bool { return h.Command != tasks.Drift })
+	})
 	if err != nil {
-		return runlog.Header{}, nil, fmt.Errorf("listing the runs of stack %s: %w", stack, err)
+		return runlog.Header{}, nil, err
 	}
 	var changes []runlog.Header
 	var candidates []addrs.StackRef
@@ -29,9 +36,6 @@ func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID strin
 			changes = append(changes, h)
 			candidates = append(candidates, h.Stack)
 		}
-	}
-	if runID != "" {
-		return s.runOfStack(ctx, log, stack, runID)
 	}
 	if len(changes) == 0 {
 		if h, err := s.rejectedPlan(ctx, log, stack); err != nil || h.RunID != "" {
@@ -60,14 +64,14 @@ func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID strin
 
 // runOfStack returns the stack's part of the run that word identifies, which may be a deployment. If the stack has further runs in that
 // deployment, it returns them too.
-func (s Scope) runOfStack(ctx context.Context, log runlog.Store, stack, word string) (runlog.Header, []runlog.Header, error) {
+func (s Scope) runOfStack(ctx context.Context, plane Plane, log runlog.Store, stack, word string) (runlog.Header, []runlog.Header, error) {
 	isOfStack := func(ref addrs.StackRef) bool { return ref.Name == stack && (Scope{Account: s.Account}).Has(ref) }
 	missing := diag.Diagnostics{{
 		Severity: diag.Error, Code: "run_not_found", Stack: stack,
 		Summary: fmt.Sprintf("stack %q has no run %q", stack, word),
 		Next:    "`slipway events " + addrs.InCommand(s.filter(stack)) + "` shows the latest run and names the others.",
 	}}
-	h, err := s.ResolveRun(ctx, log, word)
+	h, err := s.ResolveRun(ctx, plane, log, word)
 	if errors.Is(err, ErrNoRun) {
 		return h, nil, missing
 	}

@@ -15,7 +15,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -38,26 +40,28 @@ type Stored struct {
 // Read returns the property changes of the runs of a timeline. queried caches the responses of a control plane, and must not be nil.
 func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Values) (Values, error) {
 	can := p.Capabilities()
-	values := Values{}
-	plans := map[string][]plan.StackView{}
+	runs = slices.DeleteFunc(slices.Clone(runs), func(run *timeline.Run) bool { return run.Kind != runlog.KindStack })
+
+	// sources has the ID of the run that has stored each run's plan, or "".
+	sources := make([]string, len(runs))
 	planRun := ""
-	var missing []string
-	for _, run := range runs {
-		if run.Kind != runlog.KindStack {
-			continue
-		}
+	for i, run := range runs {
 		// A nested stack has no PlanRun, so it keeps that of an earlier stack in the list.
 		planRun = cmp.Or(run.PlanRun, planRun)
-		from := run.RunID
+		sources[i] = run.RunID
 		if can.Reports != nil {
-			from = planRun
+			sources[i] = planRun
 		}
-		if _, read := plans[from]; !read && from != "" {
-			var err error
-			if plans[from], err = Plans(ctx, p, from); err != nil {
-				return nil, err
-			}
-		}
+	}
+	plans, err := plansOf(ctx, p, sources)
+	if err != nil {
+		return nil, err
+	}
+
+	values := Values{}
+	var missing []string
+	for i, run := range runs {
+		from := sources[i]
 		for _, v := range plans[from] {
 			if from == run.RunID || run.Stack == (addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
 				values[run.RunID] = Stored{Changes: v.Changes, Outputs: v.Outputs}
@@ -79,6 +83,21 @@ func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Valu
 	}
 	maps.Copy(values, queried)
 	return values, nil
+}
+
+// plansOf returns the result of Plans for each ID that is not empty.
+func plansOf(ctx context.Context, p plane.Plane, runIDs []string) (map[string][]plan.StackView, error) {
+	runIDs = slices.DeleteFunc(collections.SortUnique(slices.Clone(runIDs)), func(id string) bool { return id == "" })
+	read, err := parallel.Map(runIDs, func(id string) ([]plan.StackView, error) { return Plans(ctx, p, id) })
+	if err != nil {
+		return nil, err
+	}
+
+	plans := map[string][]plan.StackView{}
+	for i, id := range runIDs {
+		plans[id] = read[i]
+	}
+	return plans, nil
 }
 
 // Plans returns the plans that a run has stored, or nil if they are gone or the caller may not read them.

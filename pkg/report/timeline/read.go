@@ -20,7 +20,7 @@ type Log interface {
 
 const (
 	// parallelReads is how many runs are read at once.
-	parallelReads = 8
+	parallelReads = 32
 	// perPoll controls how often all of a run's events are read again. The more events a run has, the rarer these full reads are. Averaged
 	// over all polls, they add at most perPoll events to each poll.
 	perPoll = 16
@@ -53,7 +53,10 @@ type poll struct {
 // read fetches the run's header (the record that has its status) first, and its events second. If the status is CLOSED, this order
 // guarantees that no event is missing.
 func (r *Run) read(ctx context.Context, log Log) (l poll) {
-	if l.header, l.err = log.Header(ctx, r.RunID); l.err == nil {
+	if l.header = r.Header; r.Status != runlog.StatusClosed {
+		l.header, l.err = log.Header(ctx, r.RunID)
+	}
+	if l.err == nil {
 		l.events, l.err = log.Events(ctx, r.RunID, r.after(l.header.Status == runlog.StatusClosed))
 	}
 	return l

@@ -99,6 +99,13 @@ func New(runID string) *Timeline {
 	return c
 }
 
+// Of is like New, for a caller that has read the run's header. Refresh does not read it again if the run has ended.
+func Of(h runlog.Header) *Timeline {
+	c := New(h.RunID)
+	c.Runs[0].Header = h
+	return c
+}
+
 // Stacks returns the stacks of all runs that have been read so far. A stack that was skipped has no run, and is included only if its
 // account can be determined from the operation ID.
 func (c *Timeline) Stacks() *addrs.Set {
