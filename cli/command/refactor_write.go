@@ -61,14 +61,15 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	if err != nil {
 		return *out.Report, err
 	}
+	byTarget := map[string]tasks.NewEntry{}
+	for _, e := range slices.Backward(found) {
+		byTarget[e.To] = e
+	}
 	var served []string
 	anyName := false
+	expands := false
 	for _, e := range added {
-		// An entry that continues another has a new source, but keeps its target.
-		about := tasks.NewEntry{}
-		if i := slices.IndexFunc(found, func(one tasks.NewEntry) bool { return one.To == e.To }); i >= 0 {
-			about = found[i]
-		}
+		about := byTarget[e.To] // An entry that continues another has a new source, but keeps its target.
 		line := "move    " + e.String()
 		if about.Resources > 1 {
 			line += "  (" + texts.Plural(about.Resources, "resource") + ")"
@@ -76,10 +77,11 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 		_, _ = fmt.Fprintln(w, views.Clean(line))
 		served = append(served, about.Stacks...)
 		anyName = anyName || e.HasWildcard()
-		if about.Expanded {
-			if body, err = moves.WithVersion(body); err != nil {
-				return *out.Report, err
-			}
+		expands = expands || about.Expanded
+	}
+	if expands {
+		if body, err = moves.WithVersion(body); err != nil {
+			return *out.Report, err
 		}
 	}
 	switch {

@@ -80,6 +80,26 @@ func TestAStateWithoutPathsIsFoundBelowAConstruct(t *testing.T) {
 	}
 }
 
+func TestAnEntryAloneHasTheLinksOfAFileWithOnlyThatEntry(t *testing.T) {
+	withoutPath := stack("", "Bare", "B")
+	withoutPath.Resources[0].Path = ""
+	app := []Stack{stack("", "S", "B", "B/T", "B/B/U", "C/T", "A/Kept"), stack("", "Other", "B/T"), stack("Prod", "S", "B/T"), withoutPath}
+	text := func(links []Link) (lines []string) {
+		for _, l := range links {
+			lines = append(lines, fmt.Sprint(l))
+		}
+		slices.Sort(lines)
+		return lines
+	}
+
+	whole := Resolve(entriesOf("S/A/T>S/C/T"), app, nil)
+	for _, e := range entriesOf("*/A>*/B S/A>S/B *>*/B */B>* *.A>*.B Old>S S/A/T>Other/B/T */A>*/Absent") {
+		if got, want := text(whole.LinksAlone(e)), text(Resolve([]Entry{e}, app, nil).Links()); !slices.Equal(got, want) {
+			t.Errorf("%s has the links %q, want %q", e, got, want)
+		}
+	}
+}
+
 func TestManyDissolvedConstructsDoNotMultiply(t *testing.T) {
 	var entries []Entry
 	for i := range 30 {

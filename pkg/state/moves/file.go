@@ -131,9 +131,10 @@ func (e Entry) Check() error {
 
 // Reverses reports whether a file's entries lead from an entry's target to its source, or from a construct around the target.
 func Reverses(entries []Entry, e Entry) bool {
+	latest := latestOf(entries)
 	return slices.ContainsFunc(entries, func(was Entry) bool {
 		rest, below := strings.CutPrefix(short(e.To)+"/", was.forStackOf(e.To, short(was.From))+"/")
-		return below && slices.ContainsFunc(chainFrom(entries, was.From), func(i int) bool {
+		return below && slices.ContainsFunc(chainFrom(entries, latest, was.From), func(i int) bool {
 			return was.forStackOf(e.To, short(entries[i].To))+"/"+rest == short(e.From)+"/"
 		})
 	})
@@ -201,8 +202,9 @@ func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, 
 		return nil, nil, Unreadable(err)
 	}
 	list := listIn(&root)
+	latest := latestOf(entries)
 	for _, e := range more {
-		chain := chainFrom(entries, e.From)
+		chain := chainFrom(entries, latest, e.From)
 		if slices.ContainsFunc(chain, func(i int) bool { return short(entries[i].To) == short(e.To) }) {
 			continue
 		}
@@ -212,11 +214,13 @@ func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, 
 				e.From = end
 			}
 		}
-		back := chainFrom(entries, e.To)
+		back := chainFrom(entries, latest, e.To)
 		if slices.ContainsFunc(back, func(i int) bool { return short(entries[i].To) == short(e.From) }) {
 			entries = slices.Delete(entries, back[0], back[0]+1)
 			list.Elements = slices.Delete(list.Elements, back[0], back[0]+1)
+			latest = latestOf(entries)
 		}
+		latest[short(e.From)] = len(entries)
 		entries = append(entries, e)
 		added = append(added, e)
 		appendEntry(list, e, newlineOf(body))
@@ -226,18 +230,24 @@ func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, 
 	return body, added, err
 }
 
-// chainFrom returns the indexes of the entries that lead on from an address, beginning with its latest entry.
-func chainFrom(entries []Entry, address string) (chain []int) {
+// latestOf returns the index of the latest entry that starts at each address.
+func latestOf(entries []Entry) map[string]int {
 	latest := make(map[string]int, len(entries))
 	for i, e := range entries {
 		latest[short(e.From)] = i
 	}
+	return latest
+}
+
+// chainFrom returns the indexes of the entries that lead on from an address, beginning with its latest entry.
+func chainFrom(entries []Entry, latest map[string]int, address string) (chain []int) {
+	used := map[int]bool{}
 	for {
 		next, found := latest[short(address)]
-		if !found {
+		if !found || used[next] { // A circle ends here.
 			return chain
 		}
-		delete(latest, short(address)) // A circle ends here.
+		used[next] = true
 		chain = append(chain, next)
 		address = entries[next].To
 	}

@@ -98,6 +98,32 @@ func Resolve(entries []Entry, app []Stack, departed []addrs.StackRef) *Resolutio
 	return r
 }
 
+// LinksAlone returns the links that an entry would give if it were the only one, in no order. It visits only the resources at or below
+// the entry's targets, so it suits a caller that tries many entries on one app.
+func (r *Resolution) LinksAlone(e Entry) (links []Link) {
+	for _, whole := range r.scopes {
+		sc := *whole
+		sc.rules = nil
+		sc.addRules([]Entry{e})
+
+		targets := map[Resource]bool{}
+		for resource := range sc.leadsTo {
+			targets[resource] = true
+		}
+		for _, one := range sc.rules {
+			for _, resource := range sc.population[one.to.Address] {
+				targets[*resource] = true
+			}
+		}
+		for resource := range targets {
+			if declared, found := sc.indexes[resource.Address().Stack].Find(resource.Address()); found {
+				links = append(links, sc.linksTo(declared, true)...)
+			}
+		}
+	}
+	return links
+}
+
 // Targets yields the resources of the stacks that a rule leads to, each with its outermost stack.
 func (r *Resolution) Targets() iter.Seq2[addrs.StackRef, Resource] {
 	return func(yield func(addrs.StackRef, Resource) bool) {

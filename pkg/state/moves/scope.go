@@ -15,8 +15,8 @@ type scope struct {
 	named   map[string]*Stack
 	stacks  []*Stack
 	indexes map[string]Index
-	// population counts the app's resources at or below each address.
-	population map[Address]int
+	// population has the app's resources at or below each address.
+	population map[Address][]*Resource
 	// departed has the names of the stacks that have left the app's group.
 	departed []string
 
@@ -42,7 +42,7 @@ func scopesOf(app []Stack) (scopes []*scope) {
 		if key := [3]string{s.Stage, s.Account, s.Region}; byKey[key] == nil {
 			byKey[key] = &scope{
 				stage: s.Stage, account: s.Account, region: s.Region,
-				named: map[string]*Stack{}, indexes: map[string]Index{}, population: map[Address]int{},
+				named: map[string]*Stack{}, indexes: map[string]Index{}, population: map[Address][]*Resource{},
 			}
 			scopes = append(scopes, byKey[key])
 		}
@@ -64,9 +64,9 @@ func scopesOf(app []Stack) (scopes []*scope) {
 		for _, s := range own {
 			sc.named[s.Name] = s
 			sc.indexes[s.Name] = NewIndex(s.Resources, s.Path)
-			for _, r := range s.Resources {
+			for i, r := range s.Resources {
 				for a := range s.addressOf(r).ancestors {
-					sc.population[a]++
+					sc.population[a] = append(sc.population[a], &s.Resources[i])
 				}
 			}
 		}
@@ -141,7 +141,7 @@ func (sc *scope) find(s side) (Resource, bool) {
 // has reports whether the app has something at or below an address.
 func (sc *scope) has(s side) bool {
 	_, found := sc.find(s)
-	return found || (s.inApp && sc.population[s.Address] > 0)
+	return found || (s.inApp && len(sc.population[s.Address]) > 0)
 }
 
 // addressOf returns a resource's address by its construct path, or by its logical ID if it has no path.
@@ -294,7 +294,7 @@ func (sc *scope) markCircles() {
 // hasSource reports whether the app has something that a rule would move.
 func (sc *scope) hasSource(r rule) bool {
 	if _, wraps := r.from.covers(r.to.Address); wraps {
-		return sc.population[r.from.Address] > sc.population[r.to.Address]
+		return len(sc.population[r.from.Address]) > len(sc.population[r.to.Address])
 	}
 	return sc.has(r.from)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
@@ -21,6 +22,12 @@ type entryWriter struct {
 	writer moves.Writer
 	file   []moves.Entry
 	added  []moves.Entry
+	// isAdded and inFile have the same entries as sets. sources and targets have the addresses in the file.
+	isAdded, inFile  map[moves.Entry]bool
+	sources, targets map[string]bool
+	// resolution is that of the entries in resolved, which were the last ones that the writer has asked for.
+	resolution *moves.Resolution
+	resolved   []moves.Entry
 }
 
 // reportEntries ends a refactor that only asks for entries. It changes no state, so it needs none of the guards of a state.
@@ -35,7 +42,11 @@ func (r *refactoring) reportEntries(ctx context.Context, report tasks.EditReport
 			group = append(group, st.StackRef)
 		}
 	}
-	w := &entryWriter{refactoring: r, writer: moves.NewWriter(req.Moves.App, group), file: req.Moves.Entries}
+	w := &entryWriter{refactoring: r, writer: moves.NewWriter(req.Moves.App, group), file: req.Moves.Entries, isAdded: map[moves.Entry]bool{}}
+	w.inFile = collections.Set(w.file)
+	w.sources = collections.Set(collections.Map(w.file, func(e moves.Entry) string { return e.From }))
+	w.targets = collections.Set(collections.Map(w.file, func(e moves.Entry) string { return e.To }))
+
 	pending := w.unserved(slices.DeleteFunc(slices.Clone(r.moves), func(m move) bool {
 		return r.followed[m.to] || !moves.MovesByEntry(r.declared(m.to))
 	}))
@@ -49,8 +60,8 @@ func (r *refactoring) reportEntries(ctx context.Context, report tasks.EditReport
 	for _, m := range r.moves {
 		report.Edits = append(report.Edits, m.edit())
 	}
-	report.Entries = w.describe()
 	further := w.furtherMoves()
+	report.Entries = w.describe()
 	report.Remaining = r.describe(r.remainder(further...))
 	r.warnOfPairs(further...)
 	r.session.Report = report
@@ -78,6 +89,15 @@ func (r *refactoring) resolve(entries []moves.Entry) *moves.Resolution {
 	return moves.Resolve(entries, r.session.Request.Moves.App, departed)
 }
 
+// resolve is refactoring.resolve with a cache, because each entry with a * has a rule for every stack.
+func (w *entryWriter) resolve(entries []moves.Entry) *moves.Resolution {
+	if w.resolution == nil || !slices.Equal(entries, w.resolved) {
+		w.resolution = w.refactoring.resolve(entries)
+		w.resolved = slices.Clone(entries)
+	}
+	return w.resolution
+}
+
 // unserved returns those of some moves that neither the file nor the added entries give.
 func (w *entryWriter) unserved(list []move) []move {
 	resolution := w.resolve(slices.Concat(w.file, w.added))
@@ -103,18 +123,14 @@ func outermostOf(p location) addrs.StackRef {
 // withoutOtherBranches leaves out the moves that only revert what another branch has deployed here. Their entries would form a circle with
 // that branch's. A move stays if the user has named it, or if the file has the move that it reverts.
 func (w *entryWriter) withoutOtherBranches(ctx context.Context, list []move) (kept []move, _ error) {
-	histories := map[addrs.StackRef]moves.Departures{}
+	histories, err := w.histories(ctx, list)
+	if err != nil {
+		return nil, err
+	}
+
 	var foreign []move
 	for _, m := range list {
-		departures, known := histories[outermostOf(m.to)]
-		if !known {
-			h, err := w.session.Planner.States.Moves(ctx, outermostOf(m.to))
-			if err != nil && awscall.Code(err) != "AccessDenied" {
-				return nil, err
-			}
-			departures = h.Departures()
-			histories[outermostOf(m.to)] = departures
-		}
+		departures := histories[outermostOf(m.to)]
 		reverts := slices.ContainsFunc(departures.Onward(w.declared(m.to)), func(a moves.Applied) bool { return a.To.String() == m.from.String() })
 		if _, named := w.mapped[m.to]; reverts && !named && !w.revertsFile(m) {
 			foreign = append(foreign, m)
@@ -133,6 +149,30 @@ func (w *entryWriter) withoutOtherBranches(ctx context.Context, list []move) (ke
 		}
 	}
 	return kept, nil
+}
+
+// histories reads what has left the outermost stacks into which some moves lead.
+func (w *entryWriter) histories(ctx context.Context, list []move) (map[addrs.StackRef]moves.Departures, error) {
+	stacks := collections.Map(list, func(m move) addrs.StackRef { return outermostOf(m.to) })
+	slices.SortFunc(stacks, stackgroup.Compare)
+	stacks = slices.Compact(stacks)
+
+	read, err := parallel.Map(stacks, func(stack addrs.StackRef) (none moves.Departures, _ error) {
+		h, err := w.session.Planner.States.Moves(ctx, stack)
+		if err != nil && awscall.Code(err) != "AccessDenied" {
+			return none, err
+		}
+		return h.Departures(), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	histories := map[addrs.StackRef]moves.Departures{}
+	for i, stack := range stacks {
+		histories[stack] = read[i]
+	}
+	return histories, nil
 }
 
 // stacksInApp returns those stacks of a span that the app has in an account and region.
@@ -185,9 +225,10 @@ func (w *entryWriter) generalize(list []move) map[addrs.StackRef][]moves.Span {
 // cover adds the entries for some moves, and for those that the user has named although they have been made here.
 func (w *entryWriter) cover(list []move) error {
 	spans := w.generalize(list)
+	reachesTooFar := w.reachChecker()
 	for _, at := range slices.SortedFunc(maps.Keys(spans), stackgroup.Compare) {
 		for _, s := range spans[at] {
-			if err := w.add(s, w.locators[at].StackPath(s.From.Stack)); err != nil {
+			if err := w.add(s, w.locators[at].StackPath(s.From.Stack), reachesTooFar); err != nil {
 				return err
 			}
 		}
@@ -210,7 +251,8 @@ func (w *entryWriter) cover(list []move) error {
 
 func (w *entryWriter) include(entries ...moves.Entry) {
 	for _, e := range entries {
-		if !slices.Contains(w.added, e) {
+		if !w.isAdded[e] {
+			w.isAdded[e] = true
 			w.added = append(w.added, e)
 		}
 	}
@@ -223,33 +265,41 @@ func (w *entryWriter) addExactly(s moves.Span, stackPath string) error {
 }
 
 // add adds a span with a * for its stack, where that is possible. It keeps the stack's name if the span continues or reverts an entry that has it.
-func (w *entryWriter) add(s moves.Span, stackPath string) error {
+func (w *entryWriter) add(s moves.Span, stackPath string, reachesTooFar func(moves.Entry) bool) error {
 	entries, err := w.writer.Spell(s, stackPath)
 	if err != nil {
 		return err
 	}
 	wild, possible := w.writer.ForEveryStack(s)
-	continues := slices.ContainsFunc(w.file, func(was moves.Entry) bool {
-		return was.From == entries[0].From || was.To == entries[0].From || was.To == entries[0].To
-	})
-	if possible && !continues && !slices.Contains(w.file, wild) && !w.reachesTooFar(wild) {
+	continues := w.sources[entries[0].From] || w.targets[entries[0].From] || w.targets[entries[0].To]
+	if possible && !continues && !w.inFile[wild] && !reachesTooFar(wild) {
 		entries = []moves.Entry{wild}
 	}
 	w.include(entries...)
 	return nil
 }
 
-// reachesTooFar reports whether an entry with a * would give a stack of the app a move that the refactor has not found there.
-func (w *entryWriter) reachesTooFar(wild moves.Entry) bool {
+// reachChecker returns a function that reports whether an entry with a * would give a stack of the app a move that the refactor has not found
+// there. It indexes the app once for all entries.
+func (w *entryWriter) reachChecker() func(wild moves.Entry) bool {
 	found := collections.Set(w.moves)
 	sources := w.sourceFinder()
-	return slices.ContainsFunc(w.resolve([]moves.Entry{wild}).Links(), func(l moves.Link) bool {
+	unwanted := func(l moves.Link) bool {
 		if w.byRef[l.Target()] == nil {
 			return true // Its state has not been read.
 		}
 		from, to, deployed := sources(l)
 		return deployed && from.recorded().ResourceType == l.To.Type && !found[move{from, to}] && (!l.Expanded || from.risksData() || (l.Reused == "" && to.recorded() == nil))
-	})
+	}
+
+	app := w.resolve(nil)
+	tooFar := map[moves.Entry]bool{}
+	return func(wild moves.Entry) bool {
+		if _, known := tooFar[wild]; !known {
+			tooFar[wild] = slices.ContainsFunc(app.LinksAlone(wild), unwanted)
+		}
+		return tooFar[wild]
+	}
 }
 
 // furtherMoves returns what a deploy will move by the added entries. That includes resources which the refactor could not pair, because
@@ -277,9 +327,13 @@ func (w *entryWriter) describe() (list []tasks.NewEntry) {
 	for _, u := range resolution.Uses() {
 		if u.HasTarget {
 			one := described[u.Entry]
-			one.Stacks = collections.SortUnique(append(one.Stacks, u.Span.To.Stack))
+			one.Stacks = append(one.Stacks, u.Span.To.Stack)
 			one.Expanded = one.Expanded || !u.NamesResource
 		}
+	}
+	for i := range list {
+		slices.Sort(list[i].Stacks)
+		list[i].Stacks = slices.Compact(list[i].Stacks)
 	}
 	sources := w.sourceFinder()
 	found := collections.Set(w.moves)
