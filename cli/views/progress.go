@@ -225,6 +225,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneQuiet, verb: "waiting", name: "stack " + p.stackName(e), detail: Clean(e.Message)}, true
 	case runlog.ApprovalRequested, runlog.Queued:
 		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: string(e.Command), detail: Clean(e.Message)}, true
+	case runlog.TaskProgress:
+		return line{at: e.Time, tone: toneQuiet, verb: "progress", name: string(e.Command), detail: Clean(e.Message)}, true
 	case runlog.Warned:
 		text := warningText(e)
 		if !p.verbose {

@@ -156,6 +156,11 @@ func (f Files) AheadOfUpdate(ctx context.Context) context.Context {
 	return ahead.Read(ctx, f.store.Objects, f.store.StateKey(f.Name, f.Region), f.store.SidecarKey(f.Name, f.Region), f.store.JournalKey(f.Name, f.Region))
 }
 
+// AheadOfLoad prefetches the state and its sidecar.
+func (f Files) AheadOfLoad(ctx context.Context) context.Context {
+	return ahead.Read(ctx, f.store.Objects, f.store.StateKey(f.Name, f.Region), f.store.SidecarKey(f.Name, f.Region))
+}
+
 // AheadOfRedeploy prefetches the files that a deploy of an existing stack reads once it has the lock.
 func (f Files) AheadOfRedeploy(ctx context.Context) context.Context {
 	return f.store.AheadOfRedeploy(ctx, f.Name, f.Region)

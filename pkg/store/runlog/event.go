@@ -53,6 +53,8 @@ const (
 	// DriftChecked has the summary of a stack's drift check. Under --on-drift, a plan or a deployment emits both events for its stacks,
 	// with one Time for a whole check. Counts.Skipped is then the number of resources that could not be read.
 	DriftChecked EventType = "DRIFT_CHECKED"
+	// TaskProgress reports in its Message what a state command that takes long is doing.
+	TaskProgress EventType = "TASK_PROGRESS"
 	// Moved reports a Move that a deployment has made before it changed its stacks. The event is about the new address.
 	Moved EventType = "RESOURCE_MOVED"
 )

@@ -32,6 +32,8 @@ type Stack struct {
 	Attachments *Attachments
 	// IgnoredTags has the saved lists of the stack and of the stacks around it. Only a drift check sets it.
 	IgnoredTags []string
+	// Gate, if set, makes each attempt of Observe's reads, and may delay it.
+	Gate func(attempt func() error) error
 }
 
 // Observation is the result of comparing one resource with its baseline. An empty status means that the resource is in sync.
@@ -41,8 +43,8 @@ type Observation struct {
 	// Live is nil unless the resource was compared. Gaps has the properties that were not.
 	Live map[string]any
 	Gaps []drift.Gap
-	// Failed is true if the resource's type can be read, but the read failed.
-	Failed bool
+	// Failed is true if the resource's type can be read, but the read failed. Throttled is true if throttling was the cause.
+	Failed, Throttled bool
 	// skippedTags has the keys of the ignored tags.
 	skippedTags []string
 }
@@ -149,6 +151,7 @@ func (s Stack) Observe(ctx context.Context, id string, subject drift.Subject, up
 		return o.Unchecked("its import could not determine which properties are secret")
 	case err != nil:
 		o.Failed = true
+		o.Throttled = provider.IsThrottled(err)
 		return o.Unchecked(err.Error())
 	}
 	// An old baseline may have a secret in plaintext that is redacted in the live model.

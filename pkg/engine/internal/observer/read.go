@@ -63,9 +63,15 @@ func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []st
 		}
 		retries := backoff.Policy{First: time.Second, Step: time.Second, Attempts: maxAttempts, Interrupted: backoff.LastError}
 		var found provider.Snapshot
-		err := retries.Retry(ctx, s.Clock, again, func() (err error) {
+		attempt := func() (err error) {
 			found, err = s.Read(ctx, id, r, also...)
 			return err
+		}
+		err := retries.Retry(ctx, s.Clock, again, func() error {
+			if s.Gate == nil {
+				return attempt()
+			}
+			return s.Gate(attempt)
 		})
 		return found, err
 	}

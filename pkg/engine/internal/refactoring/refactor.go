@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -76,6 +77,9 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 		s.Request.Moves.Entries = in.File
 	}
 	r.holdBack(in)
+	if err := s.OpenNested(ctx, r.roots); err != nil {
+		return err
+	}
 	if err := r.draft(ctx, nil); err != nil {
 		return err
 	}
@@ -259,9 +263,9 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 			d.Apply(false) // Only a deploy changes which stack has an export.
 		}
 		st.LeaveParts(func(id string) bool { return !r.removedFromApp(location{st, id}) })
-		if err := r.requireIdle(ctx, st); err != nil {
-			return err
-		}
+	}
+	if err := parallel.Each(r.stacks, func(st *statecmd.Stack) error { return r.requireIdle(ctx, st) }); err != nil {
+		return err
 	}
 	r.redirectReaders()
 	r.carryAssets()

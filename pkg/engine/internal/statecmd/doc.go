@@ -23,7 +23,7 @@
 // # Files
 //
 //   - runner.go executes turns, previews and recovery. taskfile.go and save.go store their results.
-//   - session.go and stack.go are what a command works with.
+//   - session.go and stack.go are what a command works with, and open.go opens its stacks.
 //   - locks.go locks stacks. owners.go has the lock for changes of ownership, and owned.go finds the stack that owns a resource.
 //   - deployment.go lets a deployment take a command's turns. moves.go records where resources have moved.
 //   - events.go writes the events and the child run of each stack.

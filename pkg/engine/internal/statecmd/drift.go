@@ -14,17 +14,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
-	// driftBatchSize is the number of resources that are read between two checks of the clock. driftConcurrency is the number that are
-	// read, or reverted, at the same time.
-	driftBatchSize   = 64
+	// driftConcurrency is the number of resources that are reverted at the same time.
 	driftConcurrency = 8
 	// maxTurnTime is the time after which a turn leaves the remaining work to the next turn.
 	maxTurnTime = 2 * time.Minute
@@ -65,7 +63,6 @@ type driftCheck struct {
 // drift.
 func Drift(ctx context.Context, s *Session) error {
 	c := &driftCheck{Session: s, began: s.Clock.Now(), driftProgress: driftProgress{Report: tasks.DriftReport{Stacks: []tasks.DriftStack{}}, Cursors: map[string]*driftCursor{}}}
-	c.attachments.Visit = s.VisitOwned
 	if err := cmp.Or(s.Input(&c.in), s.Memo(&c.driftProgress)); err != nil {
 		return err
 	}
@@ -80,11 +77,9 @@ func Drift(ctx context.Context, s *Session) error {
 		return err
 	}
 	c.ignoredTags = ignoredTagsOf(stacks)
-	done := true
-	for i := 0; i < len(stacks) && done; i++ {
-		if done, err = c.checkStack(ctx, stacks[i]); err != nil {
-			return err
-		}
+	done, err := c.check(ctx, stacks)
+	if err != nil {
+		return err
 	}
 	if done {
 		err = c.revertAll(ctx)
@@ -136,31 +131,28 @@ func (c *driftCheck) reachable(ctx context.Context) ([]*Stack, error) {
 	if !c.in.SkipAbsent {
 		return c.Families(ctx, false)
 	}
-	var all []*Stack
-	for _, requested := range c.Request.Stacks {
-		problem, err := c.missingCredentials(ctx, requested)
-		if err != nil {
-			return nil, err
-		}
-		if problem != nil {
-			problem.Stack, problem.Summary = requested.Name, "stack "+requested.Name+" was not checked: "+problem.Summary
-			c.Partial(*problem)
-			continue
-		}
-		st, err := c.Stack(ctx, requested.StackRef)
-		if err != nil {
-			return nil, err
-		}
-		if st.RequireDeployed() != nil {
-			continue
-		}
-		family, err := c.Family(ctx, st)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, family...)
+
+	problems, err := parallel.Map(c.Request.Stacks, func(s request.Stack) (*diag.Diagnostic, error) { return c.missingCredentials(ctx, s) })
+	if err != nil {
+		return nil, err
 	}
-	return all, nil
+	var refs []addrs.StackRef
+	for i, requested := range c.Request.Stacks {
+		if problems[i] == nil {
+			refs = append(refs, requested.StackRef)
+			continue
+		}
+		problem := *problems[i]
+		problem.Stack = requested.Name
+		problem.Summary = "stack " + requested.Name + " was not checked: " + problem.Summary
+		c.Partial(problem)
+	}
+
+	stacks, err := c.openIntact(ctx, refs)
+	if err != nil {
+		return nil, err
+	}
+	return c.familiesOf(ctx, deployedOf(stacks))
 }
 
 // missingCredentials returns the reason why the run can't call AWS for a stack, or nil if it can.
@@ -182,67 +174,60 @@ func (c *driftCheck) diagnostic(st *Stack, code, id, summary, detail, next strin
 
 func (c *driftCheck) outOfTime() bool { return c.Clock.Now().Sub(c.began) > maxTurnTime }
 
-// checkStack continues to check a stack until it is done or the turn runs out of time.
-func (c *driftCheck) checkStack(ctx context.Context, st *Stack) (done bool, err error) {
-	report := &c.driftProgress.Report
-	key := runstore.StackID(st.StackRef)
-	if c.Cursors[key] == nil {
-		c.Cursors[key] = &driftCursor{Index: len(report.Stacks), ETag: st.Working.StateETag}
-		report.Stacks = append(report.Stacks, tasks.DriftStack{Stack: st.Name, Account: st.Account, Region: st.Region, Resources: []tasks.Finding{}})
+// check continues to check the stacks until they are done or the turn runs out of time.
+func (c *driftCheck) check(ctx context.Context, stacks []*Stack) (done bool, _ error) {
+	batches := c.batches(ctx, stacks)
+	if err := c.readAll(ctx, batches); err != nil {
+		return false, err
 	}
-	at := c.Cursors[key]
-	if at.Done {
-		return true, nil
-	}
-	all := c.subjectsOf(ctx, st)
-	for ids := range slices.Chunk(slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(id string) bool { return id <= at.After }), driftBatchSize) {
-		if c.outOfTime() {
+
+	for _, b := range batches {
+		if b.unread.Load() > 0 {
 			return false, nil
 		}
-		seen := c.observerOf(st).ObserveAll(st.Context(ctx), all, ids, driftConcurrency)
-		busy, err := c.busy(ctx, st, at.ETag)
-		if err := cmp.Or(err, ctx.Err()); err != nil {
-			return false, err
-		}
-		for _, obs := range seen {
-			if busy {
-				obs = obs.Unchecked(observer.Locked)
-			}
-			c.addResult(st, at.Index, obs)
-		}
-		at.After = ids[len(ids)-1]
+		c.addBatch(b)
 	}
-	at.Done = true
-	st.Emit(runlog.Event{Type: runlog.DriftChecked, Message: report.Stacks[at.Index].Summary()})
 	return true, nil
 }
 
-// busy reports whether another run may have changed the resources that a dry run has read without the lock: the stack is locked, or its
-// state has changed.
-func (c *driftCheck) busy(ctx context.Context, st *Stack, etag string) (bool, error) {
-	if !c.DryRun {
-		return false, nil
+// addBatch adds the results of a batch to the report and the events.
+func (c *driftCheck) addBatch(b *batch) {
+	st := b.stack
+	report := &c.driftProgress.Report
+	key := runstore.StackID(st.StackRef)
+	if c.Cursors[key] == nil {
+		c.Cursors[key] = &driftCursor{Index: len(report.Stacks), ETag: b.etag}
+		report.Stacks = append(report.Stacks, tasks.DriftStack{Stack: st.Name, Account: st.Account, Region: st.Region, Resources: []tasks.Finding{}})
 	}
-	_, err := st.Files().ReadLock(ctx)
-	if state.IsNotFound(err) {
-		var now string
-		if now, err = st.Files().ETag(ctx); now == etag {
-			return false, err
+	at := c.Cursors[key]
+
+	c.Note(b.notes...)
+	if b.busy {
+		c.Partial(c.diagnostic(st, "stack_busy", "", "another run has locked stack "+st.Name+", so its drift can't be checked", "",
+			"Run the command again when that has ended."))
+	}
+	for i, seen := range b.seen {
+		if b.busy {
+			seen = seen.Unchecked(observer.Locked)
 		}
+		c.addResult(st, at.Index, seen)
+		at.After = b.ids[i]
 	}
-	c.Partial(c.diagnostic(st, "stack_busy", "", "another run has locked stack "+st.Name+", so its drift can't be checked", "",
-		"Run the command again when that has ended."))
-	return true, err
+
+	if b.endsStack {
+		at.Done = true
+		st.Emit(runlog.Event{Type: runlog.DriftChecked, Message: report.Stacks[at.Index].Summary()})
+	}
 }
 
-// subjectsOf returns the subjects of a stack, with the schemas that their properties need.
-func (c *driftCheck) subjectsOf(ctx context.Context, st *Stack) map[string]drift.Subject {
+// subjectsOf returns the subjects of a stack, with the schemas that their properties need. It changes only st.
+func (c *driftCheck) subjectsOf(ctx context.Context, st *Stack) (_ map[string]drift.Subject, notes diag.Diagnostics) {
 	if st.Schemas == nil {
 		st.Schemas = schema.Registered{}
 		deployed := slices.Collect(maps.Values(st.Working.Record.Resources))
-		c.Note(c.Planner.Facts.Schemas(c.Request, st.StackRef, st.Schemas).Cover(st.Context(ctx), deployed).InStack(st.Name)...)
+		notes = c.Planner.Facts.Schemas(c.Request, st.StackRef, st.Schemas).Cover(st.Context(ctx), deployed).InStack(st.Name)
 	}
-	return observer.Subjects(st.Working.Record, st.Schemas)
+	return observer.Subjects(st.Working.Record, st.Schemas), notes
 }
 
 func (c *driftCheck) observerOf(st *Stack) observer.Stack {

@@ -80,7 +80,9 @@ func (c *driftCheck) revertAll(ctx context.Context) error {
 			return err
 		}
 		if all[st] == nil {
-			all[st] = c.subjectsOf(ctx, st)
+			subjects, notes := c.subjectsOf(ctx, st)
+			all[st] = subjects
+			c.Note(notes...)
 		}
 		f := &of.Resources[r.Finding]
 		if wait := c.step(ctx, st, r, f, all[st][f.LogicalID]); wait > 0 {

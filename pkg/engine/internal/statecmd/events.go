@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -141,50 +143,74 @@ func (s *Session) writeEvents(ctx context.Context) error {
 	for _, ev := range s.file.Events {
 		byRun[ev.RunID] = append(byRun[ev.RunID], ev)
 	}
-	for _, child := range s.file.StackRuns {
-		if h := s.headerOf(child.Stack); len(byRun[h.RunID]) > 0 {
-			if _, err := s.Planner.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
-				return fmt.Errorf("creating the run of stack %s: %w", h.Stack.Name, err)
-			}
+
+	err := parallel.Each(s.file.StackRuns, func(child stackRun) error {
+		h := s.headerOf(child.Stack)
+		if len(byRun[h.RunID]) == 0 {
+			return nil
 		}
+		if _, err := s.Planner.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
+			return fmt.Errorf("creating the run of stack %s: %w", h.Stack.Name, err)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	for _, id := range slices.Sorted(maps.Keys(byRun)) {
+
+	return parallel.Each(slices.Sorted(maps.Keys(byRun)), func(id string) error {
 		s.runner.Events.Write(ctx, byRun[id]...)
-	}
-	return nil
+		return nil
+	})
 }
 
 // closeStackRuns closes the child runs with the result of the task, and adds their counts to the task's.
 func (s *Session) closeStackRuns(ctx context.Context) error {
-	for _, child := range s.file.StackRuns {
+	now := s.Clock.Now().UTC()
+	counts, err := parallel.Map(s.file.StackRuns, func(child stackRun) (runlog.Counts, error) {
 		h, err := s.Planner.Runs.Header(ctx, s.headerOf(child.Stack).RunID)
 		if errors.Is(err, runlog.ErrNotFound) {
-			continue // The save that would have created the run was abandoned.
+			return runlog.Counts{}, nil // The save that would have created the run was abandoned.
 		}
-		if err != nil {
-			return err
+		if err == nil && h.Status != runlog.StatusClosed {
+			err = s.closeStackRun(ctx, child, h, now)
 		}
-		sum := &s.header.Counts
-		sum.Updated, sum.Failed, sum.Skipped = sum.Updated+child.Counts.Updated, sum.Failed+child.Counts.Failed, sum.Skipped+child.Counts.Skipped
-		sum.Drifted += child.Counts.Drifted
-		if h.Status == runlog.StatusClosed {
-			continue
-		}
-		h.Status, h.Result, h.Counts, h.FinishedAt = runlog.StatusClosed, s.file.Result, child.Counts, s.Clock.Now().UTC()
-		h.Diagnostics = slices.DeleteFunc(slices.Clone(s.file.Diagnostics), func(d diag.Diagnostic) bool { return d.Stack != "" && d.Stack != h.Stack.Name })
-		if h.Result == runlog.ResultPartial && len(h.Diagnostics)+child.Counts.Skipped == 0 {
-			h.Result = runlog.ResultSucceeded // The skipped work belongs to another stack.
-		}
-		if err := s.Planner.Runs.Append(ctx, runstore.TerminalEvent(h)); err != nil {
-			return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
-		}
-		s.runner.Events.Write(ctx, s.stackEvent(h, runlog.StackFinished))
-		if child.Changed || child.Counts.Updated > 0 {
-			s.runner.Events.Export(ctx, h, runstore.TerminalEvent(h))
-		}
-		if _, err := s.Planner.Runs.UpdateHeader(ctx, h); err != nil {
-			return fmt.Errorf("closing run %s: %w", h.RunID, err)
-		}
+		return child.Counts, err
+	})
+	if err != nil {
+		return err
+	}
+
+	sum := &s.header.Counts
+	for _, c := range counts {
+		sum.Updated += c.Updated
+		sum.Failed += c.Failed
+		sum.Skipped += c.Skipped
+		sum.Drifted += c.Drifted
+	}
+	return nil
+}
+
+// closeStackRun closes one child run, whose header is h. It does not change the session.
+func (s *Session) closeStackRun(ctx context.Context, child stackRun, h runlog.Header, now time.Time) error {
+	h.Status, h.Result, h.Counts, h.FinishedAt = runlog.StatusClosed, s.file.Result, child.Counts, now
+	h.Diagnostics = slices.DeleteFunc(slices.Clone(s.file.Diagnostics), func(d diag.Diagnostic) bool { return d.Stack != "" && d.Stack != h.Stack.Name })
+	if h.Result == runlog.ResultPartial && len(h.Diagnostics)+child.Counts.Skipped == 0 {
+		h.Result = runlog.ResultSucceeded // The skipped work belongs to another stack.
+	}
+
+	if err := s.Planner.Runs.Append(ctx, runstore.TerminalEvent(h)); err != nil {
+		return fmt.Errorf("reporting the end of run %s: %w", h.RunID, err)
+	}
+	finished := s.stackEvent(h, runlog.StackFinished)
+	finished.Time = now
+	s.runner.Events.Write(ctx, finished)
+	if child.Changed || child.Counts.Updated > 0 {
+		s.runner.Events.Export(ctx, h, runstore.TerminalEvent(h))
+	}
+
+	if _, err := s.Planner.Runs.UpdateHeader(ctx, h); err != nil {
+		return fmt.Errorf("closing run %s: %w", h.RunID, err)
 	}
 	return nil
 }

@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -20,7 +23,7 @@ import (
 // errLocked ends a turn that waits for a lock.
 var errLocked = errors.New("the run waits for a lock")
 
-// lockAll acquires or renews the locks of the run. All tasks acquire them in the same order, so that they can't deadlock.
+// lockAll acquires or renews the locks of the run. All tasks wait for them in the same order, so that they can't deadlock.
 func (s *Session) lockAll(ctx context.Context) error {
 	refs := slices.Clone(s.file.Held)
 	for _, stack := range s.Request.Stacks {
@@ -35,29 +38,80 @@ func (s *Session) lock(ctx context.Context, refs ...addrs.StateAddress) error {
 	if s.DryRun {
 		return s.waitUntilFree(ctx, refs)
 	}
+	if err := s.recordLocks(ctx, refs...); err != nil {
+		return err
+	}
+
+	var held, missing []addrs.StateAddress
+	for _, ref := range refs {
+		if slices.Contains(s.file.Held, ref) {
+			held = append(held, ref)
+		} else {
+			missing = append(missing, ref)
+		}
+	}
+	if err := s.renew(ctx, held); err != nil {
+		return err
+	}
+	return s.acquireAll(ctx, missing)
+}
+
+// recordLocks adds locks to those that the task file says the run may hold.
+func (s *Session) recordLocks(ctx context.Context, refs ...addrs.StateAddress) error {
 	named := len(s.file.Locks)
 	for _, ref := range refs {
 		if !slices.Contains(s.file.Locks, ref) {
 			s.file.Locks = append(s.file.Locks, ref)
 		}
 	}
-	if len(s.file.Locks) > named {
-		if err := s.file.write(ctx, s.Planner.Objects); err != nil {
-			return err
-		}
+	if len(s.file.Locks) == named {
+		return nil
 	}
-	for _, ref := range refs {
-		if err := s.acquire(ctx, ref); err != nil {
+	return s.file.write(ctx, s.Planner.Objects)
+}
+
+// acquireAll acquires locks concurrently, up to the first one that another run has. It waits for that one without any of the later ones.
+func (s *Session) acquireAll(ctx context.Context, refs []addrs.StateAddress) error {
+	for len(refs) > 0 {
+		if len(refs) > 1 {
+			taken, later, err := s.runner.Locker.TakeLeading(ctx, lock.RunOf(s.header), refs)
+			if err != nil {
+				return err
+			}
+			s.file.Held = append(s.file.Held, refs[:taken]...)
+			refs = refs[taken:]
+
+			if err := s.unlock(ctx, later); err != nil || len(refs) == 0 {
+				return err
+			}
+		}
+
+		if err := s.acquire(ctx, refs[0]); err != nil {
 			return err
 		}
+		refs = refs[1:]
 	}
 	return nil
 }
 
-func (s *Session) acquire(ctx context.Context, ref addrs.StateAddress) error {
-	if slices.Contains(s.file.Held, ref) {
-		return s.renew(ctx, ref)
+// unlock releases some locks of a run that goes on.
+func (s *Session) unlock(ctx context.Context, refs []addrs.StateAddress) error {
+	if len(refs) == 0 {
+		return nil
 	}
+
+	// The task file is written first, so that a duplicate of this turn, which relies on the locks, can no longer save.
+	f := s.file
+	f.Held = slices.DeleteFunc(f.Held, func(ref addrs.StateAddress) bool { return slices.Contains(refs, ref) })
+	f.Saves++
+	if err := f.write(ctx, s.Planner.Objects); err != nil {
+		return err
+	}
+	return s.runner.releaseLocks(ctx, s.header, refs)
+}
+
+// acquire takes a lock that the run does not hold, or ends the turn.
+func (s *Session) acquire(ctx context.Context, ref addrs.StateAddress) error {
 	h := s.header
 	h.Stack = ref.StackRef
 	h.AccountPrefix = ref.AccountPrefix
@@ -102,12 +156,17 @@ func (s *Session) lockWait() time.Duration {
 
 // waitUntilFree makes a dry run wait for the locks of other runs, for as long as a real run would wait.
 func (s *Session) waitUntilFree(ctx context.Context, refs []addrs.StateAddress) error {
-	for _, ref := range refs {
-		if s.age() < s.lockWait() && !s.runner.Locker.Free(ctx, lock.Run{Stack: ref}) {
-			return s.pause(ctx, 0)
-		}
+	if s.age() >= s.lockWait() {
+		return nil
 	}
-	return nil
+
+	free, err := parallel.Map(refs, func(ref addrs.StateAddress) (bool, error) {
+		return s.runner.Locker.Free(ctx, lock.Run{Stack: ref}), nil
+	})
+	if slices.Contains(free, false) {
+		return s.pause(ctx, 0)
+	}
+	return err
 }
 
 // pause ends the turn with errLocked, and schedules the next one after at least the given number of seconds.
@@ -119,13 +178,15 @@ func (s *Session) pause(ctx context.Context, seconds int) error {
 	return errLocked
 }
 
-// renew extends a lock that the run holds. It returns an error if the lock was lost.
-func (s *Session) renew(ctx context.Context, ref addrs.StateAddress) error {
-	held, err := s.Planner.States.Of(ref).Attach(ctx, s.header.Owner)
-	if err != nil {
-		return err
-	}
-	return held.Renew(ctx)
+// renew extends locks that the run holds. It returns an error if one was lost.
+func (s *Session) renew(ctx context.Context, refs []addrs.StateAddress) error {
+	return parallel.Each(refs, func(ref addrs.StateAddress) error {
+		held, err := s.Planner.States.Of(ref).Attach(ctx, s.header.Owner)
+		if err != nil {
+			return err
+		}
+		return held.Renew(ctx)
+	})
 }
 
 // Unlock releases the locks of a closed run. A delayed turn may have acquired one after the run was closed.
@@ -141,12 +202,29 @@ func (r Runner) release(ctx context.Context, h runlog.Header, refs []addrs.State
 	if err := r.Mover.Finish(ctx, h); err != nil {
 		return err
 	}
-	for _, ref := range slices.Backward(refs) {
-		held, err := r.States.Of(ref).Attach(ctx, h.Owner)
-		if err == nil {
-			err = held.Release(ctx)
-		}
-		if err != nil && !errors.Is(err, state.ErrLockLost) {
+	return r.releaseLocks(ctx, h, refs)
+}
+
+// releaseLocks releases those of some locks that the run holds. Nested stacks come first, so that the next run of a stack finds them free.
+func (r Runner) releaseLocks(ctx context.Context, h runlog.Header, refs []addrs.StateAddress) error {
+	byDepth := map[int][]addrs.StateAddress{}
+	for _, ref := range refs {
+		depth := strings.Count(ref.Name, "~")
+		byDepth[depth] = append(byDepth[depth], ref)
+	}
+
+	for _, depth := range slices.Backward(slices.Sorted(maps.Keys(byDepth))) {
+		err := parallel.Each(byDepth[depth], func(ref addrs.StateAddress) error {
+			held, err := r.States.Of(ref).Attach(ctx, h.Owner)
+			if err == nil {
+				err = held.Release(ctx)
+			}
+			if errors.Is(err, state.ErrLockLost) {
+				return nil
+			}
+			return err
+		})
+		if err != nil {
 			return err
 		}
 	}

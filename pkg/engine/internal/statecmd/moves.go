@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
@@ -46,20 +47,26 @@ func (s *Session) RecordMoves(ctx context.Context, list []Moved) error {
 		}
 	}
 	slices.SortFunc(stacks, stackgroup.Compare)
-	for _, stack := range slices.Compact(stacks) {
-		err := s.Planner.States.UpdateMoves(ctx, stack, func(h *moves.History) {
+	stacks = slices.Compact(stacks)
+	denials, err := parallel.Map(stacks, func(stack addrs.StackRef) (denial, err error) {
+		err = s.Planner.States.UpdateMoves(ctx, stack, func(h *moves.History) {
 			h.Return(arrived[stack]...)
 			h.Record(left[stack]...)
 		})
 		if awscall.Code(err) == "AccessDenied" {
+			return err, nil
+		}
+		return nil, err
+	})
+
+	for i, denial := range denials {
+		if denial != nil {
 			s.Note(diag.Diagnostic{
-				Severity: diag.Warning, Code: codes.MovesNotRecorded, Stack: stack.Name, Detail: err.Error(),
+				Severity: diag.Warning, Code: codes.MovesNotRecorded, Stack: stacks[i].Name, Detail: denial.Error(),
 				Summary: "the moves are not recorded, so a deploy of an older commit won't be refused",
 				Next:    "Allow s3:GetObject and s3:PutObject for that object.",
 			})
-		} else if err != nil {
-			return err
 		}
 	}
-	return nil
+	return err
 }

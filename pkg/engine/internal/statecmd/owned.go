@@ -17,22 +17,28 @@ type OwnedResource = workingstate.Owner
 // a running or interrupted run has created but not yet saved. It reads the state of every stack in the account. If a state can't be read,
 // it adds a warning and returns false.
 func (s *Session) VisitOwned(ctx context.Context, account string, visit func(OwnedResource, *state.Resource)) (complete bool, err error) {
+	unread, err := s.visitReadable(ctx, account, visit)
+	s.noteUnchecked(unread)
+	return err == nil && len(unread) == 0, err
+}
+
+// visitReadable is VisitOwned, but it returns the stacks that it can't read. It does not change the session.
+func (s *Session) visitReadable(ctx context.Context, account string, visit func(OwnedResource, *state.Resource)) (unread []state.Ref, _ error) {
 	unread, err := workingstate.VisitOwned(ctx, s.runner.Events.Log, s.Planner.States, account, visit)
-	if err != nil {
-		return false, err
-	}
-	complete = true
-	for _, ref := range unread {
-		if slices.ContainsFunc(s.opened, func(st *Stack) bool {
+
+	// If the task has opened a stack, it handles the damage itself.
+	return slices.DeleteFunc(unread, func(ref state.Ref) bool {
+		return slices.ContainsFunc(s.opened, func(st *Stack) bool {
 			return st.Account == account && st.Name == ref.Stack && partition.Region(st.Region) == ref.Region
-		}) {
-			continue // The task has opened this stack, and handles the damage itself.
-		}
+		})
+	}), err
+}
+
+func (s *Session) noteUnchecked(unread []state.Ref) {
+	for _, ref := range unread {
 		s.Note(diag.Diagnostic{
 			Severity: diag.Warning, Code: "owner_unchecked",
 			Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read",
 		})
-		complete = false
 	}
-	return complete, nil
 }

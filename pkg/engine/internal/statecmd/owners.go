@@ -1,11 +1,14 @@
 package statecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/lock"
+	"github.com/slipway-cdk/slipway/pkg/lib/backoff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -27,24 +30,59 @@ func (s *Session) LockOwners(ctx context.Context) error {
 	return s.lock(ctx, OwnersLock)
 }
 
-// unlockOwners releases that lock between two turns, so that no run holds it while it waits for CloudFormation or for another lock.
-func (s *Session) unlockOwners(ctx context.Context) error {
-	f := s.file
-	if !slices.Contains(f.Locks, OwnersLock) {
+// ownersPolls are the attempts of AwaitOwners, which take about a minute.
+var ownersPolls = backoff.Policy{First: 100 * time.Millisecond, Max: 500 * time.Millisecond, Attempts: 120}
+
+// AwaitOwners is LockOwners for a turn whose work so far is expensive to repeat. It waits within the turn for a while, because most runs
+// hold the lock only briefly.
+func (s *Session) AwaitOwners(ctx context.Context) error {
+	if s.DryRun || slices.Contains(s.file.Held, OwnersLock) {
+		return s.LockOwners(ctx)
+	}
+	if err := s.recordLocks(ctx, OwnersLock); err != nil {
+		return err
+	}
+
+	r := lock.RunOf(s.header)
+	r.Stack = OwnersLock
+	var attempt lock.Result
+	var failed error
+	interrupted := ownersPolls.Poll(ctx, s.Clock, func() bool {
+		attempt, failed = s.runner.Locker.Take(ctx, r)
+		return failed != nil || attempt.Taken || attempt.Seconds > 0
+	})
+	if err := cmp.Or(failed, interrupted); err != nil {
+		return err
+	}
+
+	if !attempt.Taken {
+		return s.LockOwners(ctx)
+	}
+	s.file.Held = append(s.file.Held, OwnersLock)
+	return nil
+}
+
+// ReleaseOwners releases that lock before the turn ends, if the run holds it. A command may call it once a Checkpoint has saved the new
+// owners.
+func (s *Session) ReleaseOwners(ctx context.Context) error {
+	if !slices.Contains(s.file.Held, OwnersLock) {
 		return nil
 	}
-	held, err := s.Planner.States.Of(OwnersLock).Attach(ctx, s.header.Owner)
+	return s.unlock(ctx, []addrs.StateAddress{OwnersLock})
+}
+
+// unlockOwners releases that lock between two turns, so that no run holds it while it waits for CloudFormation or for another lock.
+func (s *Session) unlockOwners(ctx context.Context) error {
+	if !slices.Contains(s.file.Locks, OwnersLock) {
+		return nil
+	}
+
+	_, err := s.Planner.States.Of(OwnersLock).Attach(ctx, s.header.Owner)
 	if errors.Is(err, state.ErrLockLost) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	// The task file is written first, so that a duplicate of this turn, which relies on the lock, can no longer save.
-	f.Held = slices.DeleteFunc(f.Held, func(ref addrs.StateAddress) bool { return ref == OwnersLock })
-	f.Saves++
-	if err := f.write(ctx, s.Planner.Objects); err != nil {
-		return err
-	}
-	return held.Release(ctx)
+	return s.unlock(ctx, []addrs.StateAddress{OwnersLock})
 }

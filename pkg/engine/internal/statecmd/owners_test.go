@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -55,18 +54,13 @@ func (w *world) ownersFree(when string) {
 func TestOfTwoStacksThatTakeAResourceAtOnceOneGetsIt(t *testing.T) {
 	for _, rival := range []runlog.Command{tasks.Import, tasks.StatePush} {
 		for n, reached := 1, true; reached; n++ {
-			w, left, when := newWorld(t), n, fmt.Sprintf("%s before write %d of an import", rival, n)
+			w, when := newWorld(t), fmt.Sprintf("%s before write %d of an import", rival, n)
 			a, b := w.claim(tasks.Import, "A"), w.claim(rival, "B")
 			w.alive, reached = true, false
-			w.before = func(c intercept.Call, do func() error) error {
-				if c.Writes && !reached {
-					if left--; left == 0 {
-						reached = true
-						w.must(w.carry(b))
-					}
-				}
-				return do()
-			}
+			w.beforeWrite(n, func() {
+				reached = true
+				w.must(w.carry(b))
+			})
 			w.must(w.carry(a))
 			w.heal()
 			w.must(w.carry(b))

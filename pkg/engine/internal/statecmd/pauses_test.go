@@ -44,7 +44,8 @@ func TestThePausesOfAThrottledDriftCheck(t *testing.T) {
 
 	w.must(w.carry(w.submitFor("Jobs", "", tasks.Drift, request.Task{}, 0)))
 
-	if got, want := fmt.Sprint(reads.pauses()), "[1s 2s 3s 4s]"; got != want {
+	// The check reads the resource three more times before it gives up.
+	if got, want := fmt.Sprint(reads.pauses()), "[1s 2s 3s 4s 0s 1s 2s 3s 4s 0s 1s 2s 3s 4s 0s 1s 2s 3s 4s]"; got != want {
 		t.Errorf("the pauses are %s, want %s", got, want)
 	}
 }

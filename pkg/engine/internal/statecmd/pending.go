@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 )
 
 // This file refuses the edits of a state that an unfinished operation relies on. A deploy can fail because a resource was deleted outside
@@ -57,6 +58,7 @@ func (st *Stack) requireIdleFor(ctx context.Context, conflicts func(state.Segmen
 	if h := st.Working.Persisted.Handover(); h != nil {
 		return h.Refusal(st.String(), diag.Error)
 	}
+	ctx = ahead.Read(ctx, st.session.Planner.Objects, st.Files().JournalKey())
 	moving, err := st.Files().Refactoring(ctx)
 	if err != nil {
 		return err

@@ -3,10 +3,12 @@ package statecmd
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -16,17 +18,17 @@ func (s *Session) refusePreviews(ctx context.Context) error {
 	if s.header.Command == tasks.Refactor {
 		return nil
 	}
-	for _, stack := range s.Request.Stacks {
+	return parallel.Each(s.Request.Stacks, func(stack request.Stack) error {
 		files := s.Planner.States.Of(stack.State())
 		sidecar, _, err := files.LoadSidecar(ctx)
 		if state.IsNotFound(err) || state.IsDamaged(err) {
-			continue
+			return nil
 		}
 		if err != nil {
 			return err
 		}
 		if !stackgroup.MemberOf(nil, sidecar).Preview {
-			continue
+			return nil
 		}
 		rec, _ := files.Look(ctx) // Without a readable state, the sidecar decides.
 		if m := stackgroup.MemberOf(rec, sidecar); m.Preview && m.Name != s.Request.Options.Group.Name {
@@ -35,6 +37,6 @@ func (s *Session) refusePreviews(ctx context.Context) error {
 				Detail: "nothing can be imported or moved into a preview, because it is destroyed when it expires", Next: "Use a permanent stack.",
 			}}
 		}
-	}
-	return nil
+		return nil
+	})
 }

@@ -1,6 +1,7 @@
 package statecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -176,10 +178,7 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 			return fmt.Errorf("opening run %s: %w", h.RunID, err)
 		}
 	}
-	stop, err := scheduler.CancellationOf(ctx, s.Planner.Objects, s.header)
-	for i := 0; i < len(s.file.StackRuns) && stop == nil && err == nil; i++ { // Cancelling by stack name targets that stack's run.
-		stop, err = scheduler.CancellationOf(ctx, s.Planner.Objects, runlog.Header{RunID: s.headerOf(s.file.StackRuns[i].Stack).RunID})
-	}
+	stop, err := s.cancellation(ctx)
 	if err != nil {
 		return err
 	}
@@ -197,6 +196,19 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 		}
 	}
 	return kind.Turn(ctx, s)
+}
+
+// cancellation returns the request to cancel the run, or nil. Cancelling by stack name targets that stack's run.
+func (s *Session) cancellation(ctx context.Context) (*scheduler.Cancellation, error) {
+	runs := []runlog.Header{s.header}
+	for _, child := range s.file.StackRuns {
+		runs = append(runs, runlog.Header{RunID: s.headerOf(child.Stack).RunID})
+	}
+
+	stops, err := parallel.Map(runs, func(h runlog.Header) (*scheduler.Cancellation, error) {
+		return scheduler.CancellationOf(ctx, s.Planner.Objects, h)
+	})
+	return cmp.Or(stops...), err
 }
 
 // conclude saves the outcome of a turn. It returns an error only if the turn should be retried.

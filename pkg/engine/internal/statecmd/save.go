@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -13,10 +14,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -48,14 +51,12 @@ func (s *Session) Checkpoint(ctx context.Context) error {
 	if s.file.Result != "" {
 		return s.file.Diagnostics
 	}
-	for _, st := range s.opened {
-		if st.changed() {
-			if err := st.load(ctx); err != nil {
-				return err
-			}
+	return parallel.Each(s.opened, func(st *Stack) error {
+		if !st.changed() {
+			return nil
 		}
-	}
-	return nil
+		return st.load(ctx)
+	})
 }
 
 func (st *Stack) changed() bool { return st.Remove || st.Working.Changed || st.Working.CleanupChanged }
@@ -65,10 +66,8 @@ func (s *Session) save(ctx context.Context, last bool) error {
 	if err != nil {
 		return err
 	}
-	for _, ref := range s.file.Held {
-		if err := s.renew(ctx, ref); err != nil {
-			return err
-		}
+	if err := s.renew(ctx, s.file.Held); err != nil {
+		return err
 	}
 	f := s.file
 	if s.memo != nil {
@@ -142,13 +141,8 @@ func (s *Session) apply(ctx context.Context) error {
 		f.Changes = nil
 		f.Events = nil
 	}
-	for i, c := range f.Changes {
-		if err := s.write(ctx, c, states[i]); err != nil {
-			return err
-		}
-		if s.inDeployment() {
-			f.noteSaved(c, states[i].StateETag)
-		}
+	if err := s.writeAll(ctx, states); err != nil {
+		return err
 	}
 	if err := s.writeEvents(ctx); err != nil {
 		return err
@@ -160,8 +154,7 @@ func (s *Session) apply(ctx context.Context) error {
 
 // loadUnchanged loads the stacks that have pending changes. It fails if someone has broken a lock and written one of those states.
 func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, error) {
-	var states []*workingstate.State
-	for _, c := range s.file.Changes {
+	return parallel.Map(s.file.Changes, func(c change) (*workingstate.State, error) {
 		st := &Stack{Stack: request.Stack{StackRef: c.Stack.StackRef, AccountPrefix: c.Stack.AccountPrefix}, session: s, Working: &workingstate.State{}}
 		if err := st.load(ctx); err != nil {
 			return nil, err
@@ -171,21 +164,51 @@ func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, err
 			return nil, st.Refusal("state_conflict", "", "another tool has written the state of stack "+st.Name+" in spite of its lock",
 				"Check the state of the run's stacks, beginning with `slipway state show "+addrs.InCommand(st.StackRef)+"`, then run the command again.")
 		}
-		states = append(states, st.Working)
-	}
-	return states, nil
+		return st.Working, nil
+	})
 }
 
-// write applies a change, or the part of it that an interrupted turn has left.
+// writeAll applies the pending changes to the states that they are based on. The changes that add or remove resources keep their order,
+// because a run without the locks can read the states in between. The others are written concurrently.
+func (s *Session) writeAll(ctx context.Context, states []*workingstate.State) error {
+	changes := s.file.Changes
+	var independent, ordered []int
+	for i, c := range changes {
+		if c.Record != nil && maps.EqualFunc(c.Record.Resources, states[i].Record.Resources, hasSameID) {
+			independent = append(independent, i)
+		} else {
+			ordered = append(ordered, i)
+		}
+	}
+
+	write := func(i int) error { return s.write(ctx, changes[i], states[i]) }
+	if err := parallel.Each(independent, write); err != nil {
+		return err
+	}
+	for _, i := range ordered {
+		if err := write(i); err != nil {
+			return err
+		}
+	}
+
+	// The stacks share the index of exports. Few change it, so it is read again only after a write.
+	indexing := new(ahead.Shared).In(ctx)
+	for i, c := range changes {
+		s.updateExports(indexing, c)
+		if s.inDeployment() {
+			s.file.noteSaved(c, states[i].StateETag)
+		}
+	}
+	return nil
+}
+
+func hasSameID(a, b *state.Resource) bool { return a.PhysicalID == b.PhysicalID }
+
+// write applies a change, or the part of it that an interrupted turn has left. It does not change the session.
 func (s *Session) write(ctx context.Context, c change, l *workingstate.State) error {
 	files, err := s.pendingWriter(ctx, c.Stack)
 	if err != nil {
 		return err
-	}
-	name := c.Stack.Name
-	var exports map[string]any
-	if c.Record != nil {
-		exports = c.Record.ResolvedExports()
 	}
 	if c.Record == nil {
 		err = remove(ctx, s.Planner.Objects, files, l)
@@ -195,15 +218,20 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 	if err == nil && c.Claimed {
 		err = files.DeleteInstance(ctx)
 	}
-	if err != nil {
-		return err
+	return err
+}
+
+// updateExports gives the index the exports that a stack has after a change.
+func (s *Session) updateExports(ctx context.Context, c change) {
+	var exports map[string]any
+	if c.Record != nil {
+		exports = c.Record.ResolvedExports()
 	}
-	if err := files.UpdateExports(ctx, s.Request.Region, exports); err != nil {
+	if err := s.Planner.States.Of(c.Stack).UpdateExports(ctx, s.Request.Region, exports); err != nil {
 		s.Note(diag.Diagnostic{
-			Severity: diag.Warning, Code: "exports_index_outdated", Stack: name, Summary: "the exports index was not updated", Detail: err.Error(),
+			Severity: diag.Warning, Code: "exports_index_outdated", Stack: c.Stack.Name, Summary: "the exports index was not updated", Detail: err.Error(),
 		})
 	}
-	return nil
 }
 
 // saveChange saves the new state of a change over the one that it is based on.

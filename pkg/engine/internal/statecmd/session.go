@@ -3,22 +3,15 @@ package statecmd
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
-	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -117,114 +110,14 @@ func (s *Session) Token(parts ...string) string {
 	return runstore.IdempotencyToken(s.header.RunID, runstore.Digest(parts...), string(s.header.Command), 1)
 }
 
-// Stacks opens the stacks of the request, in its order.
-func (s *Session) Stacks(ctx context.Context) ([]*Stack, error) {
-	var all []*Stack
-	for _, requested := range s.Request.Stacks {
-		st, err := s.Stack(ctx, requested.StackRef)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, st)
+// Progress tells the caller what a long turn is doing. The run has one event for each message. It is safe for concurrent use.
+func (s *Session) Progress(ctx context.Context, message string) {
+	if s.header.Status != runlog.StatusOpen {
+		return // Nobody follows a preview or a check.
 	}
-	return all, nil
-}
 
-// Stack opens a stack of the request, or a stack that is nested in one. It refuses other stacks, because the run was not admitted for them.
-// An empty account or region matches any.
-func (s *Session) Stack(ctx context.Context, ref addrs.StackRef) (*Stack, error) {
-	st, err := s.StackEvenIfDamaged(ctx, ref)
-	if err != nil {
-		return nil, err
-	}
-	return st, st.Damage
-}
-
-// nestedSuffix matches what follows a stack's name in the name of a nested stack. It is strict because the name is used in S3 keys.
-var nestedSuffix = lazy.Regexp(`^(~[A-Za-z0-9]+)*$`)
-
-// StackEvenIfDamaged is like Stack, but a damaged state is not an error. The caller finds it in Stack.Damage.
-func (s *Session) StackEvenIfDamaged(ctx context.Context, ref addrs.StackRef) (*Stack, error) {
-	name := ref.Name
-	at := slices.IndexFunc(s.Request.Stacks, func(requested request.Stack) bool {
-		inner, within := strings.CutPrefix(name, requested.Name)
-		return within && nestedSuffix().MatchString(inner) && cmp.Or(ref.Account, requested.Account) == requested.Account &&
-			partition.Region(cmp.Or(ref.Region, requested.Region)) == partition.Region(requested.Region)
-	})
-	if at < 0 {
-		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Code: "stack_not_found", Summary: fmt.Sprintf("stack %q is not part of the run", name),
-			Next: "Name that stack too.",
-		}}
-	}
-	requested := s.Request.Stacks[at]
-	if requested.Name != name {
-		requested = request.Stack{StackRef: requested.State().Named(name).StackRef, AccountPrefix: requested.AccountPrefix, DisplayName: name, Role: requested.Role}
-	}
-	if i := slices.IndexFunc(s.opened, func(st *Stack) bool { return st.StackRef == requested.StackRef }); i >= 0 {
-		return s.opened[i], nil
-	}
-	if !slices.Contains(s.file.Held, requested.State()) {
-		if err := s.lock(ctx, requested.State()); err != nil {
-			return nil, err
-		}
-	}
-	st := &Stack{Stack: requested, session: s, Working: &workingstate.State{}}
-	if err := st.loadOwn(ctx); err != nil {
-		return nil, err
-	}
-	if err := st.check(ctx); err != nil {
-		return nil, err
-	}
-	s.opened = append(s.opened, st)
-	return st, nil
-}
-
-// Family returns a stack and all of its nested stacks that have state, parents first.
-func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
-	return familyOf(ctx, st, s.Stack)
-}
-
-// familyOf is Family with the function that opens a nested stack.
-func familyOf(ctx context.Context, st *Stack, open func(context.Context, addrs.StackRef) (*Stack, error)) ([]*Stack, error) {
-	family := []*Stack{st}
-	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
-		if !workingstate.IsNested(st.Working.Record.Resources[id]) {
-			continue
-		}
-		inner, err := open(ctx, st.NestedRef(id))
-		if err != nil {
-			return nil, err
-		}
-		if inner.RequireDeployed() != nil {
-			continue
-		}
-		more, err := familyOf(ctx, inner, open)
-		if err != nil {
-			return nil, err
-		}
-		family = append(family, more...)
-	}
-	return family, nil
-}
-
-// Families returns the Family of every stack of the request. A stack without state is an error, unless skipAbsent is set.
-func (s *Session) Families(ctx context.Context, skipAbsent bool) ([]*Stack, error) {
-	requested, err := s.Stacks(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var all []*Stack
-	for _, st := range requested {
-		absent := st.RequireDeployed()
-		if absent != nil && skipAbsent {
-			continue
-		}
-		family, err := s.Family(ctx, st)
-		if err := cmp.Or(absent, err); err != nil {
-			return nil, err
-		}
-		all = append(all, family...)
-	}
-	return all, nil
+	ev := runstore.RunEvent(s.header, 0, runlog.TaskProgress)
+	ev.ID = runlog.EventID(0, "run-"+runstore.Digest(message)[:12], runlog.TaskProgress, 0)
+	ev.Message = message
+	s.runner.Events.Write(ctx, ev)
 }

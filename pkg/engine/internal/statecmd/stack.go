@@ -51,26 +51,32 @@ func (st *Stack) NestedRef(logicalID string) addrs.StackRef {
 	return nested.RefOf(st.StackRef, logicalID)
 }
 
-// loadOwn loads the stack's state and makes sure that it is not another account's. If an earlier release stored another account's stack
-// under the key of a stack of the bucket's own account, a task that creates state moves it away. Any other task gets an empty address.
-func (st *Stack) loadOwn(ctx context.Context) error {
+// loadOwn loads the stack's state. If that is the state of another account's stack, it returns that account. It changes only st.
+func (st *Stack) loadOwn(ctx context.Context) (occupant string, err error) {
 	if err := st.load(ctx); err != nil {
-		return err
+		return "", err
 	}
+
 	s := st.session
 	l := st.Working
-	outermost := st.Name == state.OutermostStack(st.Name)
-	if !outermost && l.Sidecar.Next.Account == "" {
-		return nil // a nested stack belongs to its parent's account
+	if st.Name != state.OutermostStack(st.Name) && l.Sidecar.Next.Account == "" {
+		return "", nil // a nested stack belongs to its parent's account
 	}
-	occupant, err := st.Files().Occupant(ctx, l.Persisted, l.Sidecar, s.Request.Options.StateAccount)
+	occupant, err = st.Files().Occupant(ctx, l.Persisted, l.Sidecar, s.Request.Options.StateAccount)
+	if err != nil || occupant != "" || s.DryRun {
+		return occupant, err
+	}
+	return "", st.Files().Confirm(ctx, l.StateETag+l.SidecarETag != "")
+}
+
+// avoid deals with the occupant that loadOwn has found, if any. If an earlier release stored another account's stack under the key of a
+// stack of the bucket's own account, a task that creates state moves it away. Any other task gets an empty address.
+func (st *Stack) avoid(ctx context.Context, occupant string) (err error) {
+	s := st.session
+	outermost := st.Name == state.OutermostStack(st.Name)
 	switch {
-	case err != nil:
-		return err
-	case occupant == "" && s.DryRun:
-		return nil
 	case occupant == "":
-		return st.Files().Confirm(ctx, l.StateETag+l.SidecarETag != "")
+		return nil
 	case st.Account != s.Planner.States.Account() || s.creates && !outermost:
 		return st.Files().Occupied(occupant)
 	case s.creates:
@@ -84,7 +90,7 @@ func (st *Stack) loadOwn(ctx context.Context) error {
 }
 
 func (st *Stack) load(ctx context.Context) error {
-	l, err := workingstate.Load(ctx, st.Files())
+	l, err := workingstate.Load(st.Files().AheadOfLoad(ctx), st.Files())
 	st.Damage = nil
 	st.sidecarDamage = nil
 	if state.IsDamaged(err) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -174,6 +175,17 @@ func (w *world) dieAfter(writes int) (died *bool) {
 	return &crash.Dead
 }
 
+// beforeWrite calls f before the nth write from now on.
+func (w *world) beforeWrite(n int, f func()) {
+	var writes atomic.Int64
+	w.before = func(c intercept.Call, do func() error) error {
+		if c.Writes && writes.Add(1) == int64(n) {
+			f()
+		}
+		return do()
+	}
+}
+
 func TestKilledAtAnyWriteAllStatesChangeOrNone(t *testing.T) {
 	for _, c := range []struct {
 		command runlog.Command
@@ -232,19 +244,14 @@ func TestARevertThatIsRepeatedAnywhereSendsEachUpdateUnderOneToken(t *testing.T)
 
 func TestATurnThatContinuesAfterItsRunWasRecoveredChangesNothing(t *testing.T) {
 	for n, reached := 1, true; reached; n++ {
-		w, left := newWorld(t), n
+		w := newWorld(t)
 		id := w.submit(tasks.DriftAccept, request.Task{}, 0)
 		reached = false
-		w.before = func(c intercept.Call, do func() error) error {
-			if c.Writes && !reached {
-				if left--; left == 0 {
-					reached = true
-					_, err := w.engine.Settle(functionroles.As(t.Context(), functionroles.Janitor), id)
-					w.must(err)
-				}
-			}
-			return do()
-		}
+		w.beforeWrite(n, func() {
+			reached = true
+			_, err := w.engine.Settle(functionroles.As(t.Context(), functionroles.Janitor), id)
+			w.must(err)
+		})
 		_ = w.carry(id)
 		if h := w.header(id); w.count(accepted) != map[runlog.Result]int{runlog.ResultSucceeded: 2}[h.Result] {
 			t.Fatalf("settled before write %d: %s with %d records changed", n, h.Result, w.count(accepted))
@@ -305,17 +312,26 @@ func TestATaskDoesOnlyWhatWasAdmittedAndShown(t *testing.T) {
 }
 
 func TestALongTaskContinuesInAnotherTurnUnlessItIsCancelled(t *testing.T) {
+	const more = 63 // With them, Web fills the pool of reads, and its nested stack has to wait.
 	for cancelled, want := range map[bool]int{false: 2, true: 1} {
 		w := newWorld(t)
+		rec, etag, err := w.engine.States.Load(t.Context(), "Web", region)
+		w.must(err)
+		for i := range more {
+			rec.Resources[fmt.Sprint("More", i)] = rec.Resources["Queue"]
+		}
+		_, err = w.engine.States.Save(t.Context(), rec, etag)
+		w.must(err)
+
 		w.readTakes = 3 * time.Minute
 		id := w.submit(tasks.DriftAccept, request.Task{}, 0)
-		_, err := w.plan(run.ActionOpen, id)
+		_, err = w.plan(run.ActionOpen, id)
 		w.must(err)
 		if cancelled {
 			w.must(w.engine.Cancel(t.Context(), runstore.ChildRunID(id, "Web", addrs.StackRef{Account: "1", Region: region}), "ann"))
 		}
 		w.must(w.carry(id))
-		if h := w.header(id); w.count(accepted) != want || h.Counts.Updated != want || (h.Result == runlog.ResultFailed) != cancelled {
+		if h := w.header(id); w.count(accepted) != want || h.Counts.Updated != want+more || (h.Result == runlog.ResultFailed) != cancelled {
 			t.Errorf("cancelled %t: %+v", cancelled, h)
 		}
 		w.tidy("at the end")

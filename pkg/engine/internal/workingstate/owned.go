@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -22,6 +24,9 @@ type Owner struct {
 	Unused bool
 }
 
+// loadedAtOnce is how many states of an account are in memory at a time.
+const loadedAtOnce = 32
+
 // VisitTracked calls visit for each resource in the saved states of an account, including orphans and pending deletions. It returns the
 // stacks whose state can't be read.
 func VisitTracked(ctx context.Context, states stackstate.Bucket, account string, visit func(Owner, *state.Resource)) (unread []state.Ref, _ error) {
@@ -29,29 +34,45 @@ func VisitTracked(ctx context.Context, states stackstate.Bucket, account string,
 	if err != nil {
 		return nil, err
 	}
-	for _, at := range stacks {
-		ref := state.Ref{Stack: at.Name, Region: at.Region}
-		ws, err := Load(ctx, states.Of(at))
-		if _, failed := runstore.AsDiagnostics(err); failed != nil {
-			return nil, failed
-		}
-		if err != nil {
-			unread = append(unread, ref)
-			continue
-		}
-		for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
-			visit(Owner{Ref: ref, Label: id}, ws.Record.Resources[id])
-		}
-		for _, old := range ws.Cleanup {
-			if !old.Retained { // The stack has given that one up.
-				visit(Owner{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
+
+	// The states are loaded in parts, which bounds the memory for a large account.
+	for part := range slices.Chunk(stacks, loadedAtOnce) {
+		loaded, err := parallel.Map(part, func(at addrs.StateAddress) (*State, error) {
+			ws, err := Load(states.Of(at).AheadOfLoad(ctx), states.Of(at))
+			if err != nil {
+				_, failed := runstore.AsDiagnostics(err)
+				return nil, failed
 			}
+			return ws, nil
+		})
+		if err != nil {
+			return nil, err
 		}
-		for _, o := range ws.Record.Orphans {
-			visit(Owner{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
+
+		for i, ws := range loaded {
+			ref := state.Ref{Stack: part[i].Name, Region: part[i].Region}
+			if ws == nil {
+				unread = append(unread, ref)
+			} else {
+				ws.visitTracked(ref, visit)
+			}
 		}
 	}
 	return unread, nil
+}
+
+func (ws *State) visitTracked(ref state.Ref, visit func(Owner, *state.Resource)) {
+	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
+		visit(Owner{Ref: ref, Label: id}, ws.Record.Resources[id])
+	}
+	for _, old := range ws.Cleanup {
+		if !old.Retained { // The stack has given that one up.
+			visit(Owner{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
+		}
+	}
+	for _, o := range ws.Record.Orphans {
+		visit(Owner{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
+	}
 }
 
 // VisitOwned is like VisitTracked, and also visits the resources that a running or interrupted run has not saved yet.
@@ -69,15 +90,15 @@ func visitUnsaved(ctx context.Context, log runlog.Store, account string, visit f
 	if err != nil {
 		return err
 	}
-	for _, h := range open {
-		if h.Kind != runlog.KindStack || h.Stack.Account != account {
-			continue
-		}
-		ops, err := log.Ops(ctx, h.RunID)
-		if err != nil {
-			return err
-		}
-		for _, op := range ops {
+
+	open = slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Kind != runlog.KindStack || h.Stack.Account != account })
+	ops, err := parallel.Map(open, func(h runlog.Header) ([]runlog.Op, error) { return log.Ops(ctx, h.RunID) })
+	if err != nil {
+		return err
+	}
+
+	for i, h := range open {
+		for _, op := range ops[i] {
 			r, err := DecodeResource(op.After)
 			if err != nil {
 				return err
