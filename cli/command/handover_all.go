@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -50,8 +52,8 @@ func handOver(ctx context.Context, inv *invocation, f ownershipFlags, args []str
 	return handOverSeveral(ctx, b, d, f, t.command, in)
 }
 
-// handOverSeveral hands over one stack at a time. It checks all stacks before it changes one. The run of a stack that was handed over
-// earlier changes nothing, so the command can be repeated.
+// handOverSeveral hands over each stack in a run of its own. It checks all stacks before it changes one. The run of a stack that was handed
+// over earlier changes nothing, so the command can be repeated.
 func handOverSeveral(ctx context.Context, b *backend, d desired, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) error {
 	d.stacks = assembly.SourcesFirst(b.selector.WithoutEmpty(d.stacks), func(s *assembly.Stack) addrs.StackRef { return locate.TargetOf(s, b.selector.Home) })
 	h := appHandover{backend: b, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
@@ -129,7 +131,7 @@ func (e *edits) add(next taskOutcome[tasks.EditReport]) {
 	}
 	e.Header.Diagnostics = found
 	e.dryRun = next.dryRun
-	e.interrupted = next.interrupted
+	e.interrupted = e.interrupted || next.interrupted
 	if e.Report == nil {
 		e.Report = &tasks.EditReport{Edits: []tasks.Edit{}}
 	}
@@ -139,43 +141,82 @@ func (e *edits) add(next taskOutcome[tasks.EditReport]) {
 }
 
 // check makes a dry run for each stack, and returns the calls that carry them out.
-func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all edits, due []taskCall, err error) {
-	assumed := h.in
-	for _, s := range stacks {
+func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all edits, due []handoverCall, err error) {
+	names := collections.Map(stacks, func(s *assembly.Stack) string { return s.Name })
+	dryRuns := make([]handoverCall, len(stacks))
+	for i, s := range stacks {
+		assumed := h.in
+		assumed.After = names[:i]
+
 		t := h.call
 		t.stacks = []*assembly.Stack{s}
 		t.parameters = map[string]map[string]string{s.ID: t.parameters[s.ID]}
 		t.input = assumed
 		t.dryRun = true
-		out, err := runTask[tasks.EditReport](ctx, h.backend, t)
-		all.add(out)
-		if err != nil || out.interrupted {
-			return all, nil, err
+		dryRuns[i].taskCall = t
+		if i > 0 && t.command != tasks.Migrate {
+			dryRuns[i].after = []int{i - 1} // An export takes one stack at a time.
 		}
-		assumed.After = append(assumed.After, s.Name)
-		t.input = h.in
-		t.dryRun = false
-		t.seen = out.seen
-		due = append(due, t)
+	}
+
+	ended := h.runAll(ctx, dryRuns, func(r handoverResult) bool { return r.err == nil && !r.interrupted })
+	for _, r := range ended {
+		all.add(r.taskOutcome)
+		err = cmp.Or(err, r.err)
+	}
+	if err != nil || all.stops() {
+		return all, nil, err
+	}
+
+	predecessors := h.predecessors(stacks, ended)
+	for i, c := range dryRuns {
+		c.input = h.in
+		c.dryRun = false
+		c.seen = ended[i].seen
+		c.after = append(c.after, predecessors[i]...)
+		due = append(due, c)
 	}
 	return all, due, nil
 }
 
-func (h appHandover) execute(ctx context.Context, due []taskCall) (all edits, err error) {
-	for _, t := range due {
-		out, err := runTask[tasks.EditReport](ctx, h.backend, t)
-		all.add(out)
-		if err != nil || all.stops() {
-			advice := "Run it again to continue from there."
-			if out.Report != nil && slices.ContainsFunc(out.Report.Edits, func(e tasks.Edit) bool { return e.Action == tasks.Aborted }) {
-				advice = "That stack was rolled back. Resolve the error before you run the command again."
+// predecessors returns for each stack the indexes of the earlier ones that use it. The app shows most of those, and the dry runs have found
+// the stacks that import from it in CloudFormation.
+func (h appHandover) predecessors(stacks []*assembly.Stack, dryRuns []handoverResult) [][]int {
+	place := func(s *assembly.Stack) addrs.StackRef { return locate.TargetOf(s, h.selector.Home) }
+	links := collections.Set(assembly.Links(stacks, place))
+
+	all := make([][]int, len(stacks))
+	for i, source := range stacks {
+		for k, reader := range stacks[:i] {
+			if links[assembly.Link{Reader: place(reader), Source: place(source)}] || slices.Contains(dryRuns[i].Report.After, reader.Name) {
+				all[i] = append(all[i], k)
 			}
-			h.Streams.Notice("The command has stopped at %s. %s", subject(t.stacks), advice)
-			return all, err
-		}
-		if len(out.Report.Edits) > 0 {
-			h.Streams.Notice("%s now manages %s.", h.manager, subject(t.stacks))
 		}
 	}
-	return all, nil
+	return all
+}
+
+// execute hands over the stacks. After a failure it begins no further one, and waits for those that have begun.
+func (h appHandover) execute(ctx context.Context, due []handoverCall) (all edits, err error) {
+	ended := h.runAll(ctx, due, func(r handoverResult) bool {
+		if !r.stops() && len(r.Report.Edits) > 0 {
+			h.Streams.Notice("%s now manages %s.", h.manager, subject(r.stacks))
+		}
+		return !r.stops()
+	})
+
+	for _, r := range ended {
+		all.add(r.taskOutcome)
+		err = cmp.Or(err, r.err)
+		if !r.stops() {
+			continue
+		}
+
+		advice := "Run it again to continue from there."
+		if r.Report != nil && slices.ContainsFunc(r.Report.Edits, func(e tasks.Edit) bool { return e.Action == tasks.Aborted }) {
+			advice = "That stack was rolled back. Resolve the error before you run the command again."
+		}
+		h.Streams.Notice("The command has stopped at %s. %s", subject(r.stacks), advice)
+	}
+	return all, err
 }

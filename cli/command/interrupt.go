@@ -26,8 +26,8 @@ const signalEcho = time.Second
 type interrupts struct {
 	// again is closed on the second Ctrl-C.
 	again chan struct{}
-	// awaited is true while a command handles the second Ctrl-C itself. While it is false, a second Ctrl-C exits the process at once.
-	awaited atomic.Bool
+	// awaited counts the runs for which a command handles the second Ctrl-C itself. While it is 0, a second Ctrl-C exits the process at once.
+	awaited atomic.Int32
 }
 
 // interruptible returns a context that is cancelled by the first Ctrl-C or SIGTERM. The command can then stop its work, or tell the user
@@ -45,7 +45,7 @@ func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 		next()
 		cancel(ErrInterrupted)
 		next()
-		if !in.awaited.Load() {
+		if in.awaited.Load() == 0 {
 			os.Exit(ExitInterrupted)
 		}
 		close(in.again)
@@ -74,8 +74,8 @@ func withoutEchoes(signals <-chan os.Signal, now func() time.Time) (next func())
 func (b *backend) cancelOnInterrupt(ctx context.Context, runID string, done <-chan struct{}, say func(string), leave func(error)) {
 	var again <-chan struct{}
 	if b.interrupts != nil {
-		b.interrupts.awaited.Store(true)
-		defer b.interrupts.awaited.Store(false)
+		b.interrupts.awaited.Add(1)
+		defer b.interrupts.awaited.Add(-1)
 		again = b.interrupts.again
 	}
 	select {

@@ -71,14 +71,15 @@ func runChecks(ctx context.Context, clients *accounts.Accounts, in request.Stack
 	if err != nil {
 		return nil, err
 	}
-	var checked []tasks.CheckedStack
-	for _, name := range names {
-		begin(name)
-		in.Name = name
-		checked = append(checked, run.CheckMigration(ctx, e, in))
-		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
+
+	stacks := collections.Map(names, func(name string) request.Stack {
+		stack := in
+		stack.Name = name
+		return stack
+	})
+	checked := run.CheckMigrations(ctx, e, stacks, begin)
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
 	}
 	return checked, nil
 }

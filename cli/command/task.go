@@ -1,10 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -74,13 +76,21 @@ type taskOutcome[R any] struct {
 
 // runTask submits a task and waits for it. A failed run is reported in the outcome, and not as an error.
 func runTask[R any](ctx context.Context, b *backend, t taskCall) (taskOutcome[R], error) {
-	out := taskOutcome[R]{dryRun: t.dryRun}
+	runID, err := b.submitTask(ctx, t)
+	if err != nil {
+		return taskOutcome[R]{dryRun: t.dryRun}, err
+	}
+	return awaitTask[R](ctx, b, t, runID)
+}
+
+// submitTask starts the run of a task.
+func (b *backend) submitTask(ctx context.Context, t taskCall) (runID string, _ error) {
 	if wait := t.options.WaitForLock; wait < 0 || wait > run.MaxWaitForLock {
-		return out, usage("--wait-for-lock must be between 0 and 2h", "")
+		return "", usage("--wait-for-lock must be between 0 and 2h", "")
 	}
 	asked, err := format.Marshal(t.input)
 	if err != nil {
-		return out, fmt.Errorf("encoding the input of %s: %w", t.command, err)
+		return "", fmt.Errorf("encoding the input of %s: %w", t.command, err)
 	}
 	t.options.StateAccount = b.selector.Scope.StateAccount
 	if in, ok := t.input.(tasks.HandoverInput); ok && t.command == tasks.Migrate && !in.Abort {
@@ -91,19 +101,25 @@ func runTask[R any](ctx context.Context, b *backend, t taskCall) (taskOutcome[R]
 	}
 	t.options.Task = &request.Task{Input: asked, Templates: t.asm != nil, DryRun: t.dryRun, Seen: t.seen}
 	if t.options.StateFormat, err = state.ParseFormat(b.Getenv(state.FormatVariable)); err != nil {
-		return out, err
+		return "", err
 	}
 	b.Streams.Working("Working on " + subject(t.stacks))
-	runID, err := b.plane.Submit(ctx, t.asm, t.stacks, run.Submission{
+	return b.plane.Submit(ctx, t.asm, t.stacks, run.Submission{
 		Command: t.command, Options: t.options, Parameters: t.parameters, ReadOnly: !t.changes,
 		Caller: caller(b.Getenv), SourceURL: pipeline.SourceURL(b.Getenv),
 	})
+}
+
+// awaitTask waits for the run of a task, and reads its report.
+func awaitTask[R any](ctx context.Context, b *backend, t taskCall, runID string) (out taskOutcome[R], err error) {
+	out.dryRun = t.dryRun
+	stop := b.showProgress(ctx, t, runID)
+	out.Header, err = b.awaitOrCancel(ctx, runID)
+	stop()
 	if err != nil {
 		return out, err
 	}
-	if out.Header, err = b.awaitOrCancel(ctx, runID); err != nil {
-		return out, err
-	}
+
 	report, err := b.plane.Capabilities().TaskReport(context.WithoutCancel(ctx), runID)
 	if err == nil && len(report.Body) > 0 {
 		err = format.Unmarshal(report.Body, &out.Report)
@@ -116,6 +132,24 @@ func runTask[R any](ctx context.Context, b *backend, t taskCall) (taskOutcome[R]
 	}
 	out.seen, out.interrupted = report.Seen, ctx.Err() != nil
 	return out, nil
+}
+
+// showProgress prints the progress of a task, if its command reports any, until stop is called.
+func (b *backend) showProgress(ctx context.Context, t taskCall, runID string) (stop func()) {
+	checksDrift := slices.Contains([]runlog.Command{tasks.Drift, tasks.DriftAccept, tasks.DriftRevert}, t.command)
+	migrates := t.command == tasks.Migrate && !t.dryRun
+	if !checksDrift && !migrates {
+		return func() {}
+	}
+
+	ctx, cancel := context.WithCancel(ctx)
+	can := b.plane.Capabilities()
+	var following sync.WaitGroup
+	following.Go(func() { b.Streams.FollowTask(ctx, b.plane.Log(), cmp.Or(can.Clock, b.Clock), can.FollowEvery, runID) })
+	return func() {
+		cancel()
+		following.Wait()
+	}
 }
 
 // awaitOrCancel waits for a run to end. The first Ctrl-C cancels the run, and the second stops waiting.

@@ -85,8 +85,11 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 // lineOfCode returns where the app creates a construct, such as "lib/shop.ts:12", or "" if that is not known.
 func lineOfCode(o construct.Origin) string { return Clean(o.SourceIn(os.DirFS("."))) }
 
-// Notice prints one line of information on Err.
+// Notice prints one line of information on Err. Calls may be concurrent.
 func (s *Streams) Notice(format string, args ...any) {
+	s.notices.Lock()
+	defer s.notices.Unlock()
+
 	s.Err.printWrapped(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
 }
 

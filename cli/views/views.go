@@ -12,6 +12,7 @@ import (
 	"os"
 	"runtime"
 	"strconv"
+	"sync"
 
 	"golang.org/x/term"
 
@@ -97,6 +98,8 @@ type Streams struct {
 	oneDestination bool
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
+	// notices lets concurrent runs call Notice.
+	notices sync.Mutex
 	// answers is nil until the first question.
 	answers *answers
 	// refusal is the sentence with which the next plan ends, if a deploy would refuse that plan.

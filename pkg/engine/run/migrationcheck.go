@@ -3,6 +3,8 @@ package run
 import (
 	"context"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/migration"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -12,6 +14,41 @@ import (
 // CheckMigration compares a CloudFormation stack with what a migration would make of it. It starts no run and only reads from AWS. The
 // engine needs CloudFormation, and stores that are empty and temporary.
 func CheckMigration(ctx context.Context, e *Engine, stack request.Stack) tasks.CheckedStack {
+	checked, _ := e.checkMigration(ctx, stack)
+	return checked
+}
+
+// CheckMigrations is CheckMigration for several stacks, which it checks concurrently. It calls begin, also concurrently, before each check.
+func CheckMigrations(ctx context.Context, e *Engine, stacks []request.Stack, begin func(stack string)) []tasks.CheckedStack {
+	checked := make([]tasks.CheckedStack, len(stacks))
+	conclusive := make([]bool, len(stacks))
+	check := func(i int) {
+		if ctx.Err() == nil {
+			begin(stacks[i].Name)
+			checked[i], conclusive[i] = e.checkMigration(ctx, stacks[i])
+		}
+	}
+
+	var checks errgroup.Group
+	checks.SetLimit(tasks.ConcurrentMigrations)
+	for i := range stacks {
+		checks.Go(func() error {
+			check(i)
+			return nil
+		})
+	}
+	_ = checks.Wait() // The findings have the errors.
+
+	// The checks may have throttled each other, so those that such an error has affected are repeated one at a time.
+	for i := range stacks {
+		if !conclusive[i] && len(stacks) > 1 {
+			check(i)
+		}
+	}
+	return checked
+}
+
+func (e *Engine) checkMigration(ctx context.Context, stack request.Stack) (_ tasks.CheckedStack, conclusive bool) {
 	req := request.Request{RunID: NewRunID(e.Clock.Now()), Command: tasks.Migrate, Stacks: []request.Stack{stack}}
 	req.Region = stack.Region
 	return migration.Check(ctx, statecmd.Reading(e.planner(), e.Clock, req))

@@ -35,6 +35,9 @@ type Selector struct {
 	Tags       map[string]string `json:"tags,omitempty"`
 }
 
+// ConcurrentMigrations is how many stacks are checked or migrated at once. CloudFormation's rate limits are low.
+const ConcurrentMigrations = 10
+
 // HandoverInput is the input of the Migrate and Export commands, which move a stack from CloudFormation to Slipway and back.
 type HandoverInput struct {
 	// Name is the stack's name in CloudFormation, if it differs from the name in Slipway.

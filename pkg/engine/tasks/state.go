@@ -36,6 +36,8 @@ type EditReport struct {
 	OtherStacks []string `json:"otherStacks,omitempty"`
 	// Entries has what a refactor with RefactorInput.Write adds to the app's file of moves. It is nil in any other report.
 	Entries []NewEntry `json:"entries,omitzero"`
+	// After names the stacks that import from a stack, and that the dry run of its migration has assumed to be migrated first.
+	After []string `json:"after,omitempty"`
 }
 
 // NewEntry is an entry for the file of moves.

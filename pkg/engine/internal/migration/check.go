@@ -22,8 +22,9 @@ import (
 )
 
 // Check drafts the migration of the session's only stack, and compares the draft with CloudFormation and the live resources. It only reads
-// from AWS. It goes on where a migration would stop, and reports every problem as a finding.
-func Check(ctx context.Context, s *statecmd.Session) tasks.CheckedStack {
+// from AWS. It goes on where a migration would stop, and reports every problem as a finding. conclusive is false if another attempt
+// may find more, for example because a request was throttled.
+func Check(ctx context.Context, s *statecmd.Session) (_ tasks.CheckedStack, conclusive bool) {
 	st := s.Blank(s.Request.Stacks[0])
 	c := newChecker(s, st)
 	old, err := draft.CloudFormation(st.Context(ctx), s).Stack(st.Context(ctx), st.Name)
@@ -41,7 +42,7 @@ func Check(ctx context.Context, s *statecmd.Session) tasks.CheckedStack {
 	}
 	c.failed(nil, "", err)
 	c.report.Verdict = tasks.VerdictOf(c.report.Findings)
-	return c.report
+	return c.report, c.transient == nil && c.throttled == nil
 }
 
 // checker drafts the migration of one stack and its nested stacks, and collects the findings about it.
@@ -68,11 +69,13 @@ type checker struct {
 	differences map[diag.Diagnostic]string
 	// transient is the first error that a retry may resolve.
 	transient error
+	// throttled is the first throttling error of a request that the check can do without.
+	throttled error
 }
 
 func newChecker(s *statecmd.Session, st *statecmd.Stack) *checker {
 	return &checker{
-		deployed: deployed{Adopter: imports.NewAdopter(s), stacks: map[string]*cfn.Stack{}, ids: map[string]map[string]string{}},
+		deployed: deployed{Adopter: imports.NewAdopter(s), stacks: map[string]*cfn.Stack{}, ids: map[string]map[string]string{}, reliedOn: map[string]bool{}},
 		report:   tasks.NewCheckedStack(st.StackRef),
 		seen:     map[diag.Diagnostic]bool{},
 
@@ -124,7 +127,10 @@ func (c *checker) restart(root *draft.Stack) {
 
 // checkHooks reports the CloudFormation Hooks that check the stack today. An account whose Hooks can't be listed gets a note.
 func (c *checker) checkHooks(ctx context.Context, root *draft.Stack) {
-	switch names, err := c.cfn.Hooks(ctx); {
+	names, err := c.cfn.Hooks(ctx)
+	c.noteThrottling(err)
+
+	switch {
 	case err != nil:
 		c.add(tasks.FoundNote, nil, diag.Diagnostics{{
 			Code: "hooks_unchecked", Stack: root.Name, Summary: "Slipway can't check whether CloudFormation Hooks apply to the stack",
@@ -161,6 +167,7 @@ func (c *checker) source(ctx context.Context, d *draft.Stack) (resolved map[stri
 	if err != nil {
 		return nil, err
 	}
+	c.warnStackPolicy(ctx, d)
 	c.add(tasks.FoundBehavior, d, c.Session.TakeNotes())
 	inUse, err := c.exportsInUse(ctx, d)
 	c.add(tasks.FoundStep, d, inUse)

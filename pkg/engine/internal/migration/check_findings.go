@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -31,7 +32,6 @@ func (c *checker) review(ctx context.Context, root *draft.Stack) {
 		}
 		c.compareResources(d, attached)
 		c.compareOutputs(d)
-		c.checkOwners(ctx, d)
 		c.checkUpdates(d)
 		c.foresee(d, c.keepInit(d))
 		c.add(tasks.FoundBehavior, d, slices.DeleteFunc(slices.Clone(obstacles), func(p diag.Diagnostic) bool { return p.Stack != d.Name }))
@@ -39,12 +39,21 @@ func (c *checker) review(ctx context.Context, root *draft.Stack) {
 	}
 }
 
-// checkOwners refuses the resources that a stack of Slipway has already. The check has no state bucket, and can't tell.
-func (c *checker) checkOwners(ctx context.Context, d *draft.Stack) {
-	for _, id := range slices.Sorted(maps.Keys(d.Added)) {
-		if c.migrating && d.Nested[id] == nil && d.Wanted[id].LiveErr == nil {
-			c.failed(d, id, c.Own(ctx, d, id, d.Added[id]))
+// checkOwners refuses the resources that a stack of Slipway has already. The check has no state bucket, so only a migration calls it.
+func (c *checker) checkOwners(ctx context.Context, root *draft.Stack) {
+	for _, d := range root.Family() {
+		for _, id := range slices.Sorted(maps.Keys(d.Added)) {
+			if d.Nested[id] == nil && d.Wanted[id].LiveErr == nil {
+				c.failed(d, id, c.Own(ctx, d, id, d.Added[id]))
+			}
 		}
+	}
+}
+
+// noteThrottling remembers an error if it is throttling, so that a warning is not lost only because many stacks are read at once.
+func (c *checker) noteThrottling(err error) {
+	if awscall.Throttled(err) {
+		c.throttled = cmp.Or(c.throttled, err)
 	}
 }
 
@@ -151,8 +160,8 @@ func (c *checker) record(f tasks.CheckFinding, p diag.Diagnostic) {
 // announce reports the findings to the caller of a migration, and returns an error if the verdict is "blocked". The notes come last,
 // because a run keeps a limited number of warnings.
 func (c *checker) announce(stack addrs.StackRef) error {
-	if c.transient != nil {
-		return c.transient
+	if err := cmp.Or(c.transient, c.throttled); err != nil {
+		return err
 	}
 
 	// The check needs the CloudFormation stack, which is about to be deleted.

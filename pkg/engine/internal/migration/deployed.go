@@ -32,8 +32,9 @@ type deployed struct {
 	// stacks and ids, the physical IDs of their resources, are keyed by Slipway's names for the stacks.
 	stacks map[string]*cfn.Stack
 	ids    map[string]map[string]string
-	// gone names the stacks of CloudFormation that count as deleted already.
-	gone []string
+	// gone names the stacks of CloudFormation that count as deleted already. reliedOn has those among them that import an export.
+	gone     []string
+	reliedOn map[string]bool
 }
 
 // buildState builds the state of each stack, with its marker. It returns no stacks if the migration has already been completed.
@@ -60,15 +61,20 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	if err := h.checkReaders(ctx, old); err != nil {
 		return nil, err
 	}
-	if err := h.LockOwners(ctx); err != nil {
-		return nil, err
-	}
 	from := newChecker(h.Session, h.root)
 	from.migrating = true
 	from.acceptsUpdates = h.in.UpdateCustom
 	from.gone = h.in.After
 	root, err := from.examine(ctx, h.root, old)
 	from.failed(nil, "", err)
+	if cmp.Or(err, from.transient, from.throttled) == nil {
+		// The lock is taken this late so that the migrations of several stacks can read their resources at the same time.
+		if err := h.AwaitOwners(ctx); err != nil {
+			return nil, err
+		}
+		from.checkOwners(ctx, root)
+	}
+	h.after = slices.Sorted(maps.Keys(from.reliedOn))
 	if err := from.announce(h.root.StackRef); err != nil {
 		return nil, err
 	}
@@ -110,7 +116,6 @@ func (from deployed) load(ctx context.Context, d *draft.Stack) (missing []string
 	if err := checkSteady(d, old); err != nil {
 		return nil, err
 	}
-	from.warnStackPolicy(ctx, d, old)
 	if from.ids[d.Name], err = from.cfn.Resources(ctx, old.ID); err != nil {
 		return nil, err
 	}
@@ -197,7 +202,13 @@ func (from deployed) exportsInUse(ctx context.Context, d *draft.Stack) (diag.Dia
 	for i, export := range exports {
 		for _, importer := range importers[i] {
 			// The name of a nested stack begins with that of its parent.
-			gone := slices.ContainsFunc(from.gone, func(name string) bool { return strings.HasPrefix(importer+"-", name+"-") })
+			gone := false
+			for _, name := range from.gone {
+				if strings.HasPrefix(importer+"-", name+"-") {
+					gone = true
+					from.reliedOn[name] = true
+				}
+			}
 			if !seen[importer] && !gone {
 				seen[importer] = true
 				inUse = append(inUse, d.Refusal(codes.ExportInUse, "", "CloudFormation's stack "+importer+" imports "+export,
@@ -209,18 +220,20 @@ func (from deployed) exportsInUse(ctx context.Context, d *draft.Stack) (diag.Dia
 }
 
 // warnStackPolicy warns that a migration ends the protection of a stack policy. The user sees that before approving the migration.
-func (from deployed) warnStackPolicy(ctx context.Context, d *draft.Stack, old *cfn.Stack) {
+func (c *checker) warnStackPolicy(ctx context.Context, d *draft.Stack) {
+	old := c.stacks[d.Name]
 	warning := diag.Diagnostic{
 		Severity: diag.Warning, Code: "setting_not_migrated", Stack: d.Name,
 		Summary: "the stack policy of " + old.Name + " will no longer protect its resources",
 		Next:    "Slipway does not enforce stack policies. Write the rules as a plan policy.",
 	}
-	policy, err := from.cfn.StackPolicy(ctx, old.ID)
+	policy, err := c.cfn.StackPolicy(ctx, old.ID)
+	c.noteThrottling(err)
 	if err != nil {
 		warning.Summary = "Slipway can't check whether " + old.Name + " has a stack policy"
 		warning.Detail = err.Error()
 	}
 	if err != nil || policy != "" {
-		from.Session.Note(warning)
+		c.Session.Note(warning)
 	}
 }

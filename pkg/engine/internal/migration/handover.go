@@ -22,6 +22,9 @@ import (
 // pollInterval is the minimum time between two polls of CloudFormation. The runner waits longer as the run gets older.
 const pollInterval = time.Second
 
+// longestPoll limits the pause that untilNextPoll returns.
+const longestPoll = 10 * time.Second
+
 // handover is one turn of a migration from or to CloudFormation.
 type handover struct {
 	*statecmd.Session
@@ -30,7 +33,9 @@ type handover struct {
 	root *statecmd.Stack
 	// mark is the marker in the root stack's state. It is nil before the handover has begun.
 	mark *state.Handover
-	memo struct {
+	// after has those stacks of in.After that import from the stack.
+	after []string
+	memo  struct {
 		Begun map[string]string `json:"begun"`
 		// Done has the steps that this run has seen finish.
 		Done map[string]bool `json:"done"`
@@ -50,6 +55,9 @@ func openHandover(ctx context.Context, s *statecmd.Session, command string) (con
 		return nil, nil, err
 	}
 	ctx, h.in.Name, h.mark = h.root.Context(ctx), cmp.Or(h.in.Name, h.root.Name), h.root.Working.Persisted.Handover()
+	if h.mark == nil {
+		ctx = h.root.Files().AheadOfPlan(ctx) // A handover begins with the reads of a first deploy.
+	}
 	if !s.DryRun {
 		h.in.After = nil
 	}
@@ -93,11 +101,20 @@ func (h *handover) runSteps(name string, n int, step func(name string, i int) (b
 			return false, err
 		}
 		if !h.memo.Done[key] {
-			h.Again(pollInterval)
+			h.Again(h.untilNextPoll())
 			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// untilNextPoll returns the pause before the next turn. The migrations of several stacks share CloudFormation's low rate limits, so their
+// pauses grow to a tenth of the time that they have taken.
+func (h *handover) untilNextPoll() time.Duration {
+	if !h.in.All || h.Request.Command != tasks.Migrate {
+		return pollInterval
+	}
+	return min(max(h.Clock.Now().Sub(h.Request.CreatedAt)/10, pollInterval).Truncate(time.Second), longestPoll)
 }
 
 // withAdvice appends advice, which says who manages the stack now, to each diagnostic in err. It returns any other error unchanged.
@@ -111,7 +128,7 @@ func (h *handover) withAdvice(err error, advice string) (diag.Diagnostics, error
 
 // report lists the resources of the stacks in the session's report. If emit is set, it also emits an event for each.
 func (h *handover) report(family []*statecmd.Stack, emit bool, action func(*state.Resource) string) {
-	report := tasks.EditReport{Edits: []tasks.Edit{}}
+	report := tasks.EditReport{Edits: []tasks.Edit{}, After: h.after}
 	for _, st := range family {
 		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
 			r := st.Working.Record.Resources[id]

@@ -90,7 +90,12 @@ func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, 
 	if err := h.save(ctx); err != nil {
 		return false, err
 	}
+	if err := h.ReleaseOwners(ctx); err != nil {
+		return false, err
+	}
+
 	if !h.mark.Decided {
+		h.Progress(ctx, "making CloudFormation retain the resources of "+h.root.Name)
 		if done, err := h.runSteps("retain", len(family), func(step string, i int) (bool, error) { return h.retain(ctx, step, family[i]) }); !done {
 			return false, err
 		}
@@ -99,6 +104,8 @@ func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, 
 			return false, err
 		}
 	}
+
+	h.Progress(ctx, "deleting the CloudFormation stack of "+h.root.Name)
 	return h.runSteps("delete", len(family), func(step string, i int) (bool, error) {
 		if family[i].Working.Record.SignalReceiver != "" {
 			return h.becomeReceiver(ctx, step, family[i])

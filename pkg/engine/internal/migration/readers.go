@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -20,6 +21,7 @@ import (
 func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 	source := h.root.StackRef
 	source.Name = old.Name
+	var readers []addrs.StackRef
 	for _, link := range h.Request.Links {
 		name := link.Reader.Name
 		if link.Source != h.root.StackRef || slices.Contains(h.in.After, name) {
@@ -35,14 +37,21 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 			}
 			continue
 		}
-		there := request.Stack{StackRef: link.Reader, Role: h.Request.Stacks[0].Role}.Acting(ctx, h.Request.RunID)
-		sources, err := outputSources(there, draft.CloudFormation(there, h.Session), link.Reader)
-		if err != nil {
+		readers = append(readers, link.Reader)
+	}
+
+	check := func(reader addrs.StackRef) error {
+		there := request.Stack{StackRef: reader, Role: h.Request.Stacks[0].Role}.Acting(ctx, h.Request.RunID)
+		sources, err := outputSources(there, draft.CloudFormation(there, h.Session), reader)
+		if err != nil || !slices.Contains(sources, source) {
 			return err
 		}
-		if slices.Contains(sources, source) {
-			return h.root.Refusal(codes.ExportInUse, "", "CloudFormation's stack "+name+" reads an output of "+old.Name,
-				"Migrate "+name+" first, or both with `slipway migrate "+addrs.InCommand(link.Reader, h.root.StackRef)+"`.")
+		return h.root.Refusal(codes.ExportInUse, "", "CloudFormation's stack "+reader.Name+" reads an output of "+old.Name,
+			"Migrate "+reader.Name+" first, or both with `slipway migrate "+addrs.InCommand(reader, h.root.StackRef)+"`.")
+	}
+	for some := range slices.Chunk(readers, concurrentListings) {
+		if err := parallel.Each(some, check); err != nil {
+			return err
 		}
 	}
 	return nil
