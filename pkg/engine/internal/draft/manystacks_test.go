@@ -129,6 +129,22 @@ func TestAMigrationWaitsForTheLockOfOwnersWithoutReadingItsStackAgain(t *testing
 	}
 }
 
+func TestAMigrationCanBeCancelledWhileItWaitsForTheLockOfOwners(t *testing.T) {
+	w := newWorld(t)
+	w.inCloudFormation()
+	_, err := w.States(w.clock).Acquire(t.Context(), statecmd.OwnersLock.Name, statecmd.OwnersLock.Region, "rival", "migrate")
+	w.must(err)
+	h := w.submit(tasks.Migrate, w.input(tasks.HandoverInput{}), w.app())
+	w.engine.CloudFormation = withHooks{w.cfn, func() error { return w.engine.Cancel(t.Context(), h.RunID, "ann") }}
+
+	began := w.clock.Now()
+	w.refused(w.finish(h), "cancelled")
+
+	if took := w.clock.Now().Sub(began); took > time.Second {
+		t.Errorf("the cancellation took %s", took)
+	}
+}
+
 func TestTheDryRunOfAMigrationNamesTheImportersThatMustComeFirst(t *testing.T) {
 	w := newWorld(t)
 	w.inCloudFormation().Exports = []string{"name"}

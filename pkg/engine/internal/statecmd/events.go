@@ -193,7 +193,10 @@ func (s *Session) closeStackRuns(ctx context.Context) error {
 
 // closeStackRun closes one child run, whose header is h. It does not change the session.
 func (s *Session) closeStackRun(ctx context.Context, child stackRun, h runlog.Header, now time.Time) error {
-	h.Status, h.Result, h.Counts, h.FinishedAt = runlog.StatusClosed, s.file.Result, child.Counts, now
+	h.Status = runlog.StatusClosed
+	h.Result = s.file.Result
+	h.Counts = child.Counts
+	h.FinishedAt = now
 	h.Diagnostics = slices.DeleteFunc(slices.Clone(s.file.Diagnostics), func(d diag.Diagnostic) bool { return d.Stack != "" && d.Stack != h.Stack.Name })
 	if h.Result == runlog.ResultPartial && len(h.Diagnostics)+child.Counts.Skipped == 0 {
 		h.Result = runlog.ResultSucceeded // The skipped work belongs to another stack.

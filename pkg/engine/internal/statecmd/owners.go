@@ -49,7 +49,11 @@ func (s *Session) AwaitOwners(ctx context.Context) error {
 	var failed error
 	interrupted := ownersPolls.Poll(ctx, s.Clock, func() bool {
 		attempt, failed = s.runner.Locker.Take(ctx, r)
-		return failed != nil || attempt.Taken || attempt.Seconds > 0
+		if failed != nil || attempt.Taken || attempt.Seconds > 0 {
+			return true
+		}
+		failed = s.checkCancellation(ctx)
+		return failed != nil
 	})
 	if err := cmp.Or(failed, interrupted); err != nil {
 		return err

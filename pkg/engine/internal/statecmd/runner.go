@@ -178,14 +178,8 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 			return fmt.Errorf("opening run %s: %w", h.RunID, err)
 		}
 	}
-	stop, err := s.cancellation(ctx)
-	if err != nil {
+	if err := s.checkCancellation(ctx); err != nil {
 		return err
-	}
-	if stop != nil {
-		return diag.Diagnostics{{
-			Severity: diag.Error, Code: codes.Cancelled, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it.",
-		}}
 	}
 	if err := s.lockAll(ctx); err != nil {
 		return err
@@ -198,8 +192,8 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 	return kind.Turn(ctx, s)
 }
 
-// cancellation returns the request to cancel the run, or nil. Cancelling by stack name targets that stack's run.
-func (s *Session) cancellation(ctx context.Context) (*scheduler.Cancellation, error) {
+// checkCancellation returns diagnostics if the run was cancelled. Cancelling by stack name targets that stack's run.
+func (s *Session) checkCancellation(ctx context.Context) error {
 	runs := []runlog.Header{s.header}
 	for _, child := range s.file.StackRuns {
 		runs = append(runs, runlog.Header{RunID: s.headerOf(child.Stack).RunID})
@@ -208,7 +202,13 @@ func (s *Session) cancellation(ctx context.Context) (*scheduler.Cancellation, er
 	stops, err := parallel.Map(runs, func(h runlog.Header) (*scheduler.Cancellation, error) {
 		return scheduler.CancellationOf(ctx, s.Planner.Objects, h)
 	})
-	return cmp.Or(stops...), err
+	stop := cmp.Or(stops...)
+	if err != nil || stop == nil {
+		return err
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: codes.Cancelled, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it.",
+	}}
 }
 
 // conclude saves the outcome of a turn. It returns an error only if the turn should be retried.
