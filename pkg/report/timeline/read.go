@@ -53,7 +53,8 @@ type poll struct {
 // read fetches the run's header (the record that has its status) first, and its events second. If the status is CLOSED, this order
 // guarantees that no event is missing.
 func (r *Run) read(ctx context.Context, log Log) (l poll) {
-	if l.header = r.Header; r.Status != runlog.StatusClosed {
+	l.header = r.Header
+	if r.Status != runlog.StatusClosed {
 		l.header, l.err = log.Header(ctx, r.RunID)
 	}
 	if l.err == nil {

@@ -163,7 +163,12 @@ func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	}
 	var out []runlog.Header
 	var counted int
-	err := each(ctx, func() (*sql.Rows, error) { out, counted = nil, 0; return s.db.QueryContext(ctx, query, args...) },
+	begin := func() (*sql.Rows, error) {
+		out = nil
+		counted = 0
+		return s.db.QueryContext(ctx, query, args...)
+	}
+	err := each(ctx, begin,
 		func(rows *sql.Rows) error {
 			var h runlog.Header
 			if err := scan(rows, headerEntry, &h, &h.Version); err != nil {
