@@ -98,6 +98,7 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 	if err != nil {
 		return err
 	}
+	done := inv.Streams.Waiting("Checking the account", inv.Clock)
 	checks := doctor.Examine(ctx, doctor.Patient{
 		Config: cfg, Bucket: choice, Plane: inv.global.Plane, Release: releaseName(), Qualifier: qualifier,
 		Providers: func(account string) *provider.Registry {
@@ -105,6 +106,8 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 			return clients.Providers(clock.Real{}, nil)
 		},
 	})
+	done()
+
 	if inv.global.Direct && !inv.json {
 		checks = withoutAbsentControlPlane(checks)
 	}

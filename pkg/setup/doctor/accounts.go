@@ -69,7 +69,7 @@ func (x *checkRun) otherAccountsOf(policy admission.Policy, stacks []deployedSta
 
 // otherAccounts checks each other account that has a role in the admission policy, as far as the caller's credentials allow.
 func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, stacks []deployedStack, planner []iampolicy.Document) {
-	for _, a := range x.otherAccountsOf(policy, stacks) {
+	checkEach(x, x.otherAccountsOf(policy, stacks), func(x *checkRun, a *otherAccount) {
 		name := "account " + a.id
 		var inside *aws.Config
 		for _, role := range a.roles {
@@ -89,7 +89,7 @@ func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, s
 		for _, region := range a.regions {
 			x.otherStorage(ctx, name+": "+assetStorage, inside, a.id, region)
 		}
-	}
+	})
 }
 
 // otherAccountAdvice tells the user how to check a role in another account, for when the caller's credentials are not enough to check it.

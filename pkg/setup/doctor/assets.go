@@ -94,7 +94,7 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 	stacks = slices.DeleteFunc(stacks, func(s addrs.StateAddress) bool { return s.Name != state.OutermostStack(s.Name) })
 	keeps := make([]bool, len(stacks))
 	var reading errgroup.Group
-	reading.SetLimit(16)
+	reading.SetLimit(concurrentReads)
 	for i, s := range stacks {
 		reading.Go(func() (err error) {
 			keeps[i], err = stackstate.ReadCDKStorage(ctx, states, s.StackRef)

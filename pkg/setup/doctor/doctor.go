@@ -8,14 +8,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
-	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
@@ -27,15 +24,16 @@ import (
 	cfnclient "github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
+
+// concurrentReads is how many stacks are read from the state bucket at once.
+const concurrentReads = 64
 
 // Patient is the target of the checks: an account with its state bucket and control plane.
 type Patient struct {
@@ -67,7 +65,25 @@ func (x *checkRun) addCheck(name string, v finding.Verdict, detail, next string)
 	x.checks = append(x.checks, finding.Check{Name: name, Verdict: v, Detail: detail, Next: next})
 }
 
-// Examine runs all checks in order. It skips those whose prerequisite, such as the state bucket, is missing.
+// concurrently runs independent groups of checks at the same time, and adds their results in the order of the groups. Each group gets a
+// copy of x, so the fields that it sets are lost.
+func (x *checkRun) concurrently(groups ...func(*checkRun)) {
+	checkEach(x, groups, func(own *checkRun, group func(*checkRun)) { group(own) })
+}
+
+// checkEach is like concurrently, with one group for each item.
+func checkEach[T any](x *checkRun, items []T, check func(*checkRun, T)) {
+	results, _ := parallel.Map(items, func(item T) ([]finding.Check, error) { // A check reports its errors as results.
+		own := *x
+		own.checks = nil
+		check(&own, item)
+		return own.checks, nil
+	})
+	x.checks = append(x.checks, slices.Concat(results...)...)
+}
+
+// Examine runs all checks, and returns their results in a fixed order. It skips those whose prerequisite, such as the state bucket, is
+// missing.
 func Examine(ctx context.Context, p Patient) []finding.Check {
 	x := &checkRun{Patient: p}
 	if !x.credentials(ctx) {
@@ -78,36 +94,44 @@ func Examine(ctx context.Context, p Patient) []finding.Check {
 		x.examineAsCaller(ctx, plane)
 		return x.checks
 	}
+
 	bucket, found := x.stateBucket(ctx)
 	x.byOtherTool = planeErr == nil && x.lacksState(ctx, plane)
 	has := x.controlPlane(plane, planeErr)
+	x.cdkStorageOnly = has && plane.AssetStorage != descriptor.OwnStorage
 	if has {
-		x.concurrency(ctx, plane)
+		x.planeBucket = plane.StateBucket
 	}
-	x.permissions(ctx, bucket, found, plane, has)
 	var objects objectstore.Store
 	if found {
 		objects = &store.Store{Client: store.NewClient(x.Config, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner}
 	}
-	x.cdkStorageOnly = has && plane.AssetStorage != descriptor.OwnStorage
-	x.ownStorage(ctx, objects)
-	if found {
-		x.keptStorage(ctx, objects, has && plane.StateBucket == bucket.Name)
+
+	var groups []func(*checkRun)
+	add := func(applies bool, group func(*checkRun)) {
+		if applies {
+			groups = append(groups, group)
+		}
 	}
-	if has {
-		x.planeBucket = plane.StateBucket
-		client := store.NewClient(x.Config, cmp.Or(plane.StateBucketRegion, plane.Region))
-		x.policy(ctx, &store.Store{Client: client, Bucket: plane.StateBucket, Owner: plane.Account}, plane)
-		events := delivery.Plane{Config: x.Config, Descriptor: plane}
-		x.checks = append(x.checks, events.CheckRules(ctx)...)
-		x.checks = append(x.checks, events.CheckSweep(ctx, clock.Real{}.Now()), events.CheckUndelivered(ctx))
-	}
-	x.hooks(ctx, cfnclient.Client{API: cloudformation.NewFromConfig(x.Config)})
-	if found && has {
-		x.executionRoles(ctx, objects)
-		x.drift(ctx, objects, plane)
-	}
+	events := delivery.Plane{Config: x.Config, Descriptor: plane}
+	add(has, func(x *checkRun) { x.concurrency(ctx, plane) })
+	add(true, func(x *checkRun) { x.permissions(ctx, bucket, found, plane, has) })
+	add(true, func(x *checkRun) { x.ownStorage(ctx, objects) })
+	add(found, func(x *checkRun) { x.keptStorage(ctx, objects, has && plane.StateBucket == bucket.Name) })
+	add(has, func(x *checkRun) { x.policy(ctx, x.stateBucketOf(plane), plane) })
+	add(has, func(x *checkRun) { x.checks = events.CheckRules(ctx) })
+	add(has, func(x *checkRun) { x.checks = append(x.checks, events.CheckSweep(ctx, clock.Real{}.Now())) })
+	add(has, func(x *checkRun) { x.checks = append(x.checks, events.CheckUndelivered(ctx)) })
+	add(true, func(x *checkRun) { x.hooks(ctx, cfnclient.Client{API: cloudformation.NewFromConfig(x.Config)}) })
+	add(found && has, func(x *checkRun) { x.executionRoles(ctx, objects) })
+	add(found && has, func(x *checkRun) { x.drift(ctx, objects, plane) })
+	x.concurrently(groups...)
 	return x.checks
+}
+
+// stateBucketOf returns the state bucket of a control plane.
+func (x *checkRun) stateBucketOf(d descriptor.Descriptor) objectstore.Store {
+	return &store.Store{Client: store.NewClient(x.Config, cmp.Or(d.StateBucketRegion, d.Region)), Bucket: d.StateBucket, Owner: d.Account}
 }
 
 func (x *checkRun) credentials(ctx context.Context) bool {
@@ -142,30 +166,46 @@ func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 	for _, w := range found.Warnings {
 		x.addCheck(name, finding.Warning, w.Summary, w.Next)
 	}
-	client := store.NewClient(x.Config, found.Region)
-	versioning, err := client.GetBucketVersioning(ctx, &s3.GetBucketVersioningInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
-	x.setting(name+": versioning", err, err == nil && versioning.Status == "Enabled", "previous versions are kept", "it is off, so state that is overwritten by mistake is lost")
-	encryption, err := client.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
-	if awscall.Code(err) == "ServerSideEncryptionConfigurationNotFoundError" {
-		err = nil
-	}
-	x.setting(name+": encryption", err, encryption != nil && encryption.ServerSideEncryptionConfiguration != nil, "objects are encrypted", "it is not configured")
-	public, err := client.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
-	if awscall.Code(err) == "NoSuchPublicAccessBlockConfiguration" {
-		err = nil
-	}
-	blocked := false
-	if public != nil && public.PublicAccessBlockConfiguration != nil {
-		b := public.PublicAccessBlockConfiguration
-		blocked = aws.ToBool(b.BlockPublicAcls) && aws.ToBool(b.BlockPublicPolicy) && aws.ToBool(b.IgnorePublicAcls) && aws.ToBool(b.RestrictPublicBuckets)
-	}
-	x.setting(name+": public access", err, blocked, "it is blocked", "it is not fully blocked")
-	policy, err := client.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
-	if awscall.Code(err) == "NoSuchBucketPolicy" {
-		err = nil
-	}
-	x.setting(name+": TLS", err, policy != nil && strings.Contains(aws.ToString(policy.Policy), "aws:SecureTransport"), "the policy requires TLS", "the policy does not require TLS")
+	x.bucketSettings(ctx, found)
 	return found, true
+}
+
+// bucketSettings checks the settings that protect the state bucket.
+func (x *checkRun) bucketSettings(ctx context.Context, found statebucket.Found) {
+	const name = "state bucket"
+	client := store.NewClient(x.Config, found.Region)
+
+	versioning := func(x *checkRun) {
+		out, err := client.GetBucketVersioning(ctx, &s3.GetBucketVersioningInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
+		x.setting(name+": versioning", err, err == nil && out.Status == "Enabled", "previous versions are kept", "it is off, so state that is overwritten by mistake is lost")
+	}
+	encryption := func(x *checkRun) {
+		out, err := client.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
+		if awscall.Code(err) == "ServerSideEncryptionConfigurationNotFoundError" {
+			err = nil
+		}
+		x.setting(name+": encryption", err, out != nil && out.ServerSideEncryptionConfiguration != nil, "objects are encrypted", "it is not configured")
+	}
+	publicAccess := func(x *checkRun) {
+		out, err := client.GetPublicAccessBlock(ctx, &s3.GetPublicAccessBlockInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
+		if awscall.Code(err) == "NoSuchPublicAccessBlockConfiguration" {
+			err = nil
+		}
+		blocked := false
+		if out != nil && out.PublicAccessBlockConfiguration != nil {
+			b := out.PublicAccessBlockConfiguration
+			blocked = aws.ToBool(b.BlockPublicAcls) && aws.ToBool(b.BlockPublicPolicy) && aws.ToBool(b.IgnorePublicAcls) && aws.ToBool(b.RestrictPublicBuckets)
+		}
+		x.setting(name+": public access", err, blocked, "it is blocked", "it is not fully blocked")
+	}
+	tls := func(x *checkRun) {
+		out, err := client.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: &found.Name, ExpectedBucketOwner: &found.Owner})
+		if awscall.Code(err) == "NoSuchBucketPolicy" {
+			err = nil
+		}
+		x.setting(name+": TLS", err, out != nil && strings.Contains(aws.ToString(out.Policy), "aws:SecureTransport"), "the policy requires TLS", "the policy does not require TLS")
+	}
+	x.concurrently(versioning, encryption, publicAccess, tls)
 }
 
 // setting adds the check result for one setting of the state bucket. The message is "good" if ok is true, and "bad" otherwise. A non-nil
@@ -202,66 +242,4 @@ func (x *checkRun) controlPlane(d descriptor.Descriptor, err error) bool {
 	}
 	x.release(d)
 	return true
-}
-
-// drift reads every resource of the control plane's own stack, and compares each resource with its entry in the stack's state.
-func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
-	const name = "control plane: resources"
-	states := &state.Store{Objects: objects, Prefix: x.Bucket.Prefix}
-	rec, _, err := states.Load(ctx, bootstrap.StackName(x.Plane), d.Region)
-	switch {
-	case state.IsNotFound(err):
-		x.addCheck(name, finding.Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
-		x.addCheck(codeCheck, finding.Warning, "no digests are recorded in this state bucket, so the code can't be compared",
-			"If you have installed with SAM or the CDK CLI, keep the code in a bucket that no execution role can write.")
-		return
-	case err != nil:
-		x.addCheck(name, finding.Unknown, "its state can't be read: "+err.Error(), "")
-		x.addCheck(codeCheck, finding.Warning, "the recorded digests can't be read, so the code can't be compared", "Run doctor as an administrator of the control plane.")
-		return
-	}
-	x.code(ctx, lambda.NewFromConfig(x.Config), rec.Resources)
-	providers := x.Providers(x.account)
-	drifted := 0
-	var unread, unsure []string
-	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		r := rec.Resources[id]
-		p, route, err := providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
-		if err != nil {
-			unread = append(unread, id+": "+err.Error())
-			continue
-		}
-		live, err := p.Read(ctx, provider.Request{
-			Account: x.account, Region: d.Region, Stack: bootstrap.StackName(x.Plane), LogicalID: id, Type: r.ResourceType,
-			PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
-		})
-		if provider.IsNotFound(err) {
-			stack := addrs.StackRef{Account: x.account, Region: d.Region, Name: bootstrap.StackName(x.Plane)}
-			x.addCheck(name, finding.Failed, id+" ("+r.ResourceType+") is gone",
-				"Run "+addrs.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
-			drifted++
-			continue
-		}
-		if err != nil {
-			unread = append(unread, id+": "+err.Error())
-			continue
-		}
-		differ, uncertain := compare(r.ResourceType, route == provider.RouteSDK, r.Properties, live.Properties)
-		for _, property := range uncertain {
-			unsure = append(unsure, id+"."+property)
-		}
-		for _, property := range differ {
-			x.addCheck(name, finding.Warning, id+" ("+r.ResourceType+"): "+property+" is not what was deployed", "Revert the change, or deploy an update to the resource.")
-			drifted++
-		}
-	}
-	if len(unread) > 0 {
-		x.addCheck(name, finding.Unknown, fmt.Sprintf("%d of %d could not be read: %s", len(unread), len(rec.Resources), strings.Join(unread, "; ")), "")
-	}
-	switch {
-	case len(unsure) > 0:
-		x.addCheck(name, finding.Unknown, "these could not be compared, because their properties can't be read or have another format: "+strings.Join(unsure, ", "), "Check them manually.")
-	case drifted == 0 && len(unread) == 0:
-		x.addCheck(name, finding.OK, fmt.Sprintf("all %d are as they were deployed", len(rec.Resources)), "")
-	}
 }

@@ -45,11 +45,11 @@ func (x *checkRun) executionRoles(ctx context.Context, objects objectstore.Store
 	if err != nil {
 		x.addCheck(executionRole, finding.Unknown, "the state of the stacks can't be read, so the roles are checked without it: "+err.Error(), "")
 	}
-	for _, role := range slices.Sorted(slices.Values(policy.RolesFor("", ""))) {
+	checkEach(x, slices.Sorted(slices.Values(policy.RolesFor("", ""))), func(x *checkRun, role string) {
 		if accountOf(role) == x.account {
 			x.executionRole(ctx, role, resourcesUnder(policy, stacks, role))
 		}
-	}
+	})
 	x.otherAccounts(ctx, policy, stacks, x.plannerPolicies(ctx, states))
 }
 
@@ -205,7 +205,7 @@ func deployed(ctx context.Context, bucket stackstate.Bucket) ([]deployedStack, e
 	})
 	records := make([]deployedStack, len(refs))
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(16)
+	group.SetLimit(concurrentReads)
 	for i, r := range refs {
 		group.Go(func() error {
 			rec, _, err := bucket.Of(r).Load(ctx)

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 // release compares the control plane's release with this program's.
@@ -40,8 +38,7 @@ func (x *checkRun) release(d descriptor.Descriptor) {
 
 // lacksState reports whether the control plane's state bucket is known to have no state of the control plane's own stack.
 func (x *checkRun) lacksState(ctx context.Context, d descriptor.Descriptor) bool {
-	bucket := &store.Store{Client: store.NewClient(x.Config, cmp.Or(d.StateBucketRegion, d.Region)), Bucket: d.StateBucket, Owner: d.Account}
-	_, _, err := (&state.Store{Objects: bucket, Prefix: x.Bucket.Prefix}).Load(ctx, bootstrap.StackName(x.Plane), d.Region)
+	_, _, err := (&state.Store{Objects: x.stateBucketOf(d), Prefix: x.Bucket.Prefix}).Load(ctx, bootstrap.StackName(x.Plane), d.Region)
 	return state.IsNotFound(err)
 }
 
