@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -138,7 +139,9 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	objects := b.plane.States().Objects
 	now := b.Clock.Now()
 	remover := &recordRemover{records: assettrust.Records{Objects: objects, Clock: b.Clock}, account: own, region: region}
+	done := b.Streams.Waiting("Looking for unused assets", b.Clock)
 	found, err := unused.FindShared(ctx, objects, b.plane.Capabilities().StateBuckets, collections.Map(storage, remover.wrap), now.Add(-f.OlderThan), now)
+	done()
 	if err != nil {
 		return err
 	}
@@ -160,7 +163,10 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 			}}
 		}
 		doc = views.NewUnused(found)
-		if err := found.Delete(ctx); err != nil {
+		done := b.Streams.Waiting("Deleting "+texts.Plural(len(found.Unused), "asset"), b.Clock)
+		err := found.Delete(ctx)
+		done()
+		if err != nil {
 			return fmt.Errorf("not everything was deleted; gc may be run again: %w", err)
 		}
 	}

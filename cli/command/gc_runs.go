@@ -19,7 +19,9 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 		return refusal("unsupported_in_mode", "a control plane deletes its old runs and uploads itself",
 			"Its parameters JournalDays and UploadDays set the retention. To clean up the runs of --direct, add --direct.")
 	}
+	stop := b.Streams.Waiting("Looking for old runs", b.Clock)
 	old, err := retention.Find(ctx, b.plane.States().Objects, b.plane.Log(), b.Clock.Now(), f.OlderThan)
+	stop()
 	if err != nil {
 		return err
 	}
@@ -30,7 +32,10 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 	}
 	done := "Not needed"
 	if f.Delete {
-		if err := old.Delete(ctx); err != nil {
+		stop := b.Streams.Waiting("Deleting "+views.OldRuns(old.Found), b.Clock)
+		err := old.Delete(ctx)
+		stop()
+		if err != nil {
 			return fmt.Errorf("not everything was deleted; gc may be run again: %w", err)
 		}
 		b.Streams.Diagnostics(old.Warnings)

@@ -19,7 +19,7 @@ import (
 )
 
 // maxConcurrentReads is how many documents are read concurrently.
-const maxConcurrentReads = 16
+const maxConcurrentReads = 64
 
 var runID = lazy.Regexp(layout.RunIDForm)
 
