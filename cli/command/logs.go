@@ -19,6 +19,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
+// unannouncedWait is the longest wait for the first event that needs no line of progress.
+const unannouncedWait = 2 * time.Second
+
 type logsFlags struct {
 	Since  string
 	Follow bool
@@ -87,6 +90,7 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 		},
 	}
 	tail.Set(groups, reader, since)
+	announceReading(inv.Streams, len(groups))
 	if f.Follow {
 		tail.Warn = func(p functionlogs.Problem) { inv.Streams.Diagnostics(diag.Diagnostics{unreadableLogs(p)}) }
 		if !inv.Streams.Quiet {
@@ -120,6 +124,14 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 		inv.Streams.Notice("Nothing was logged to %s since %s. --since goes further back.", texts.Plural(len(groups), "log group"), since.UTC().Format(time.RFC3339))
 	}
 	return nil
+}
+
+// announceReading explains the wait for the first event, if it is long enough to notice.
+func announceReading(streams *views.Streams, groups int) {
+	if wait := functionlogs.ShortestPoll(groups); wait > unannouncedWait && !streams.Quiet {
+		streams.Notice("Reading %d log groups takes %s within the quota of CloudWatch Logs. Name a stack or a construct to read fewer.",
+			groups, wait.Round(time.Second))
+	}
 }
 
 // findLogs returns the log groups of the addresses, and the means to read them. reader is nil in the sandbox. The Plane is closed

@@ -7,22 +7,21 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // logSources returns the deployed resources that the addresses refer to, or else those of the app's stacks.
 func (b *backend) logSources(ctx context.Context, addresses []string) (all []functionlogs.Source, err error) {
+	states := deployedStates{}
 	if len(addresses) == 0 {
 		places, err := b.addresses.AppPlaces(ctx)
 		if err != nil {
 			return nil, err
 		}
-		all, err = b.sourcesIn(ctx, b.stateIfDeployed, places)
+		all, err = b.sourcesIn(ctx, states, places)
 		return functionlogs.WithoutTraffic(all), err
 	}
-	load := loadOnce(b.stateIfDeployed)
 	for _, address := range addresses {
-		sources, err := b.sourcesAt(ctx, load, address)
+		sources, err := b.sourcesAt(ctx, states, address)
 		if err != nil {
 			return nil, err
 		}
@@ -32,9 +31,9 @@ func (b *backend) logSources(ctx context.Context, addresses []string) (all []fun
 }
 
 // sourcesAt returns the deployed resources that an address refers to.
-func (b *backend) sourcesAt(ctx context.Context, load functionlogs.Loader, address string) ([]functionlogs.Source, error) {
+func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address string) ([]functionlogs.Source, error) {
 	find := func(places ...locate.Place) ([]functionlogs.Source, error) {
-		sources, err := b.sourcesIn(ctx, load, places)
+		sources, err := b.sourcesIn(ctx, states, places)
 		if err != nil || places[0].Whole {
 			return functionlogs.WithoutTraffic(sources), err
 		}
@@ -55,41 +54,24 @@ func (b *backend) sourcesAt(ctx context.Context, load functionlogs.Loader, addre
 		"`slipway state list` shows the stacks, and `slipway state show STACK` shows the resources of one.")
 }
 
-// sourcesIn returns all resources of some stacks and their nested stacks.
-func (b *backend) sourcesIn(ctx context.Context, load functionlogs.Loader, places []locate.Place) (all []functionlogs.Source, err error) {
+// sourcesIn returns all resources of some stacks and their nested stacks. It adds the states that it reads to states.
+func (b *backend) sourcesIn(ctx context.Context, states deployedStates, places []locate.Place) (all []functionlogs.Source, err error) {
+	refs := make([]addrs.StackRef, len(places))
+	for i, p := range places {
+		if refs[i], err = b.addresses.Pinned(ctx, p); err != nil {
+			return nil, err
+		}
+	}
+	if err := b.readWithNested(ctx, states, refs); err != nil {
+		return nil, err
+	}
+
 	var undeployed []string
-	for _, p := range places {
-		ref, err := b.addresses.Pinned(ctx, p)
-		if err != nil {
-			return nil, err
-		}
-		rec, err := load(ctx, ref)
-		if err != nil {
-			return nil, err
-		}
-		if rec == nil {
+	for i, ref := range refs {
+		if states[ref] == nil {
 			undeployed = append(undeployed, ref.Name)
 		}
-		sources, err := functionlogs.Sources(ctx, load, ref, p.Path(), rec)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, sources...)
+		all = append(all, functionlogs.Sources(states, ref, places[i].Path())...)
 	}
 	return all, b.reportUndeployed(undeployed, len(places))
-}
-
-// loadOnce returns a Loader that reads each stack's state only once. With a control plane, each read is a run.
-func loadOnce(load functionlogs.Loader) functionlogs.Loader {
-	loaded := map[addrs.StackRef]*state.Record{}
-	return func(ctx context.Context, ref addrs.StackRef) (*state.Record, error) {
-		if rec, ok := loaded[ref]; ok {
-			return rec, nil
-		}
-		rec, err := load(ctx, ref)
-		if err == nil {
-			loaded[ref] = rec
-		}
-		return rec, err
-	}
 }

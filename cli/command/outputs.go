@@ -153,7 +153,13 @@ func declaredOutputs(p locate.Place) []string {
 // printOutputsByStack prints the outputs of those stacks of the app that are deployed. With stableKeys, the keys of --env also depend on the
 // outputs that are only declared, so that a key does not change when another of the stacks is deployed.
 func (b *backend) printOutputsByStack(ctx context.Context, places []locate.Place, stableKeys bool) error {
-	names := addrs.Of(collections.Map(places, func(p locate.Place) addrs.StackRef { return p.Stack })...)
+	refs := collections.Map(places, func(p locate.Place) addrs.StackRef { return p.Stack })
+	states, err := b.readStates(ctx, refs)
+	if err != nil {
+		return err
+	}
+
+	names := addrs.Of(refs...)
 	byStack := map[string]map[string]any{}
 	declared := map[string][]string{}
 	var undeployed []string
@@ -162,13 +168,10 @@ func (b *backend) printOutputsByStack(ctx context.Context, places []locate.Place
 		if stableKeys {
 			declared[names.Key(ref)] = declaredOutputs(p)
 		}
-		switch rec, err := b.stateIfDeployed(ctx, ref); {
-		case err != nil:
-			return err
-		case rec == nil:
-			undeployed = append(undeployed, names.Key(ref))
-		default:
+		if rec := states[ref]; rec != nil {
 			byStack[names.Key(ref)] = storedOutputs(rec)
+		} else {
+			undeployed = append(undeployed, names.Key(ref))
 		}
 	}
 	if err := b.reportUndeployed(undeployed, len(places)); err != nil {

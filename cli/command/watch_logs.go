@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
@@ -50,15 +51,16 @@ func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly
 	if l == nil || !l.open(ctx, b) {
 		return
 	}
+
+	target := func(s *assembly.Stack) addrs.StackRef { return locate.TargetOf(s, b.selector.Home) }
+	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return l.refused[target(s)] })
+	states := deployedStates{}
+	failure := b.readWithNested(ctx, states, collections.Map(stacks, target))
 	for _, s := range stacks {
-		ref := locate.TargetOf(s, b.selector.Home)
-		if l.refused[ref] {
-			continue
-		}
-		rec, err := b.stateIfDeployed(ctx, ref)
-		var sources []functionlogs.Source
-		if err == nil {
-			sources, err = functionlogs.Sources(ctx, b.stateIfDeployed, ref, s.DisplayName, rec)
+		ref := target(s)
+		err := failure
+		if failure != nil && len(stacks) > 1 { // The error may concern only another stack.
+			err = b.readWithNested(ctx, states, []addrs.StackRef{ref})
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -76,7 +78,7 @@ func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly
 				Next: "The watch goes on, and looks for them again after the next deploy.",
 			}})
 		default:
-			l.sources[ref] = sources
+			l.sources[ref] = functionlogs.Sources(states, ref, s.DisplayName)
 		}
 	}
 	var all []functionlogs.Source

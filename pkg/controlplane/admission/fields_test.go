@@ -41,7 +41,7 @@ var harmlessFields = map[string]string{
 		admission.Options: flow environments stacks exclusively region role
 		tasks.HandoverInput: name`,
 	"it must name a stack of the request, and so of a rule": `tasks.MoveInput: stack
-		tasks.PullInput: stack
+		tasks.PullInput: stack stacks
 		tasks.PushInput: stack
 		tasks.RemoveInput: stack
 		tasks.PruneInput: stack

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -90,11 +91,21 @@ func (e Edit) Detail() string {
 // PullInput is the input of the StatePull command, which returns a stack's state exactly as it is stored.
 type PullInput struct {
 	Stack string `json:"stack"`
+	// Stacks takes the place of Stack, to read several stacks or nested stacks. They need not be deployed.
+	Stacks []addrs.StackRef `json:"stacks,omitempty"`
 }
 
 // PullReport is the result of StatePull. It contains the stack's state exactly as stored, even if the state is damaged.
 type PullReport struct {
 	Record []byte `json:"record"`
+	// States has those of PullInput.Stacks that are deployed.
+	States []PulledState `json:"states,omitempty"`
+}
+
+// PulledState is the state of one stack, exactly as it is stored.
+type PulledState struct {
+	Stack  addrs.StackRef `json:"stack"`
+	Record []byte         `json:"record"`
 }
 
 // PushInput is the input of the StatePush command, which overwrites a stack's state.

@@ -2,7 +2,6 @@ package functionlogs
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -21,14 +20,12 @@ type Source struct {
 	logsOf string
 }
 
-// Loader returns the state of a stack or a nested stack, or nil if the stack is not deployed.
-type Loader func(context.Context, addrs.StackRef) (*state.Record, error)
-
-// Sources lists the resources of a stack and its nested stacks. rec is the stack's state, and path is the construct path of the outermost
-// stack, or "" if that is not known.
-func Sources(ctx context.Context, load Loader, stack addrs.StackRef, path string, rec *state.Record) (sources []Source, err error) {
+// Sources lists the resources of a stack and its nested stacks. states has the state of each of them that is deployed. path is the
+// construct path of the outermost stack, or "" if that is not known.
+func Sources(states map[addrs.StackRef]*state.Record, stack addrs.StackRef, path string) (sources []Source) {
+	rec := states[stack]
 	if rec == nil {
-		return nil, nil
+		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
@@ -49,17 +46,9 @@ func Sources(ctx context.Context, load Loader, stack addrs.StackRef, path string
 		}
 		nested := stack
 		nested.Name = state.NestedStackName(stack.Name, id)
-		inner, err := load(ctx, nested)
-		if err != nil {
-			return nil, err
-		}
-		more, err := Sources(ctx, load, nested, path, inner)
-		if err != nil {
-			return nil, err
-		}
-		sources = append(sources, more...)
+		sources = append(sources, Sources(states, nested, path)...)
 	}
-	return sources, nil
+	return sources
 }
 
 // container returns the source of one container of a task definition. As in the CDK, its path is below that of the task definition.

@@ -1,7 +1,6 @@
 package functionlogs
 
 import (
-	"context"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -13,7 +12,7 @@ import (
 
 // shop returns the resources of a stack with a nested stack. Their paths and properties have the forms that the CDK writes.
 func shop(t *testing.T) []Source {
-	records := map[string]*state.Record{}
+	records := map[addrs.StackRef]*state.Record{}
 	for _, r := range []struct{ stack, id, path, typeName, physicalID, properties string }{
 		{"App", "Plain", "App/Plain/Resource", "AWS::Lambda::Function", "plain", `{}`},
 		{"App", "PlainLogs", "App/Plain/LogGroup/Resource", "AWS::Logs::LogGroup", "/aws/lambda/plain", `{}`},
@@ -39,17 +38,14 @@ func shop(t *testing.T) []Source {
 		if err := json.Unmarshal([]byte(r.properties), &entry.Properties); err != nil {
 			t.Fatal(err)
 		}
-		if records[r.stack] == nil {
-			records[r.stack] = &state.Record{Resources: map[string]*state.Resource{}}
+		stack := app
+		stack.Name = r.stack
+		if records[stack] == nil {
+			records[stack] = &state.Record{Resources: map[string]*state.Resource{}}
 		}
-		records[r.stack].Resources[r.id] = entry
+		records[stack].Resources[r.id] = entry
 	}
-	load := func(_ context.Context, ref addrs.StackRef) (*state.Record, error) { return records[ref.Name], nil }
-	sources, err := Sources(t.Context(), load, app, "App", records["App"])
-	if err != nil {
-		t.Fatal(err)
-	}
-	return sources
+	return Sources(records, app, "App")
 }
 
 func selected(t *testing.T, address string) (groups []Group, hidden []string) {
@@ -126,13 +122,11 @@ func TestFlowLogsAndTrailsAreReadOnlyIfTheyAreNamed(t *testing.T) {
 	for id, r := range rec.Resources {
 		r.SetConstructPath("App/Base/" + id + "/Resource")
 	}
-	all, err := Sources(t.Context(), nil, addrs.StackRef{Name: "App"}, "App", rec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	all := Sources(map[addrs.StackRef]*state.Record{app: rec}, app, "App")
 	for address, want := range map[string]string{"": "own", "App/Base": "own", "App/Base/Packets": "packets", "App/Base/Trail": "calls"} {
 		sources := WithoutTraffic(all)
 		if address != "" {
+			var err error
 			if sources, err = Select(all, address); err != nil {
 				t.Fatal(err)
 			}

@@ -165,6 +165,10 @@ func (t *Tail) Unread() (n int) {
 	return n
 }
 
+// ShortestPoll returns the time that the quota of CloudWatch Logs demands for one read of each log group. No event is shown before all
+// groups have been read, because the events are shown in order.
+func ShortestPoll(groups int) time.Duration { return time.Duration(groups) * readEvery }
+
 // Print shows the events that exist now. It returns the error of ctx or of Show.
 func (t *Tail) Print(ctx context.Context) error { return t.poll(ctx, false) }
 

@@ -4,13 +4,21 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
-// Pull reports a stack's state exactly as it is stored.
+// Pull reports the state of one stack or of several, exactly as it is stored.
 func Pull(ctx context.Context, s *Session) error {
 	var in tasks.PullInput
-	st, err := open(ctx, s, &in, &in.Stack)
+	if err := s.Input(&in); err != nil {
+		return err
+	}
+	if len(in.Stacks) > 0 {
+		return pullSeveral(ctx, s, in.Stacks)
+	}
+
+	st, err := s.StackEvenIfDamaged(ctx, addrs.StackRef{Name: in.Stack})
 	if err != nil {
 		return err
 	}
@@ -19,6 +27,20 @@ func Pull(ctx context.Context, s *Session) error {
 	}
 	body, err := st.Files().Stored(ctx)
 	s.Report = tasks.PullReport{Record: body}
+	return err
+}
+
+func pullSeveral(ctx context.Context, s *Session, refs []addrs.StackRef) error {
+	stacks, err := s.openAll(ctx, refs)
+	if err != nil {
+		return err
+	}
+
+	states, err := parallel.Map(deployedOf(stacks), func(st *Stack) (tasks.PulledState, error) {
+		body, err := st.Files().Stored(ctx)
+		return tasks.PulledState{Stack: st.StackRef, Record: body}, err
+	})
+	s.Report = tasks.PullReport{States: states}
 	return err
 }
 
