@@ -99,7 +99,7 @@ jobs:
           - sim-mutants
           - mutants
           - fuzz FUZZTIME=5m
-          - --keep-going bench bench-growth bench-init bench-peer bench-plane bench-waves bench-console
+          - --keep-going bench bench-growth bench-init bench-peer bench-commands bench-plane bench-waves bench-console
     steps:
       - uses: actions/checkout@v5
         with:

@@ -172,7 +172,6 @@ func (b bench) measureAssets(ctx context.Context, s site, tools []tool, folders 
 
 // writeAssetApp writes the assembly of a stack with one parameter, which refers to the archive of source. It returns the archive's key.
 func writeAssetApp(dir, stack, source string) (key string, err error) {
-	type object = map[string]any
 	id := fmt.Sprintf("%x", sha256.Sum256([]byte(stack)))
 	key = id + ".zip"
 	err = writeDocuments(dir, map[string]object{

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 	"time"
@@ -96,28 +97,37 @@ func idle(pid string) bool {
 // runInLockstep runs one command of the tool, while the proxy counts how many network round trips the tool makes one after another. It
 // returns the counts and the requests.
 func (t tool) runInLockstep(ctx context.Context, at *latencyProxy, dir string, args []string) (*lockstep, []call, error) {
-	if _, err := os.Stat("/proc/self/task"); err != nil {
-		return nil, nil, fmt.Errorf("counting round trips needs Linux: %w", err)
-	}
-	steps := &lockstep{release: make(chan struct{})}
-	at.take()
-	at.steps.Store(steps)
-	defer at.steps.Store(nil)
 	cmd := t.command(ctx, at, dir, args)
 	var output bytes.Buffer
 	cmd.Stdout = &output
 	cmd.Stderr = &output
+
+	steps, calls, err := inLockstep(ctx, at, cmd, cmd.Wait)
+	if err != nil {
+		err = fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, output.String())
+	}
+	return steps, calls, err
+}
+
+// inLockstep starts a process, and counts its round trips until wait returns. It returns the counts together with the error of wait.
+func inLockstep(ctx context.Context, at *latencyProxy, cmd *exec.Cmd, wait func() error) (*lockstep, []call, error) {
+	if _, err := os.Stat("/proc/self/task"); err != nil {
+		return nil, nil, fmt.Errorf("counting round trips needs Linux: %w", err)
+	}
+
+	steps := &lockstep{release: make(chan struct{})}
+	at.take()
+	at.steps.Store(steps)
+	defer at.steps.Store(nil)
 	if err := cmd.Start(); err != nil {
 		return nil, nil, err
 	}
+
 	running, stop := context.WithCancel(ctx)
 	var conducting sync.WaitGroup
-	conducting.Go(func() { steps.monitor(running, cmd.Process.Pid, filepath.Join(dir, appRuns)) })
-	err := cmd.Wait()
+	conducting.Go(func() { steps.monitor(running, cmd.Process.Pid, filepath.Join(cmd.Dir, appRuns)) })
+	err := wait()
 	stop()
 	conducting.Wait()
-	if err != nil {
-		return nil, nil, fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, output.String())
-	}
-	return steps, at.take(), nil
+	return steps, at.take(), err
 }

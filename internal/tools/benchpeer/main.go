@@ -24,6 +24,9 @@
 //
 // The "apis" benchmark deploys a REST API and an HTTP API through the slow account, which pushes back as AWS does, beside BEFORE and CDKD.
 //
+// The "commands-small" and "commands-large" benchmarks count the sequential round trips and the requests of the other commands, for an app
+// of 2 stacks and for one of 30 with a long history. ONLY chooses among their rows.
+//
 // The command exits with 1 if the number of calls or round trips has regressed. Without added latency, it also checks the ratio of the
 // times to another tool that was measured in the same run. With added latency, that ratio depends on the machine and is only printed, and
 // the times are checked against BEFORE.
@@ -93,10 +96,10 @@ func main() {
 	flag.IntVar(&b.rounds, "rounds", 3, "how often each is measured; medians are printed")
 	flag.StringVar(&b.cdk, "cdk", "", "the CDK CLI's program, a `file` for Node.js")
 	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")
-	flag.StringVar(&b.calls, "calls", "", "write the requests of the case stack, edit, library or trips to `file`")
+	flag.StringVar(&b.calls, "calls", "", "write the requests of the case stack, edit, library, trips or commands to `file`")
 	flag.StringVar(&b.modules, "modules", "", "a node_modules `directory` for the app, instead of that of examples/orders")
-	flag.StringVar(&b.commands, "commands", "", "in the cases source, init, python and large, measure only these: a `list` of diff, watch and deploy")
-	only := flag.String("case", "", "measure only this case: stack, edit, source, init, python, large, trips, assets, stacks, library or apis")
+	flag.StringVar(&b.commands, "commands", "", "in the cases source, init, python and large, measure only these: a `list` of diff, watch and deploy; in the cases of commands, one of rows")
+	only := flag.String("case", "", "measure only this case: stack, edit, source, init, python, large, trips, assets, stacks, library, apis, commands-small or commands-large")
 	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")
 	flag.Parse()
@@ -141,6 +144,9 @@ func (b bench) run(ctx context.Context, dir, only, write string) error {
 		"stacks":  b.compareStacks,
 		"library": b.compareLibraryEdits,
 		"apis":    b.compareAPIs,
+
+		"commands-small": func(ctx context.Context, s site) error { return b.countCommands(ctx, s, smallTeam) },
+		"commands-large": func(ctx context.Context, s site) error { return b.countCommands(ctx, s, largeTeam) },
 	}
 	names := slices.Sorted(maps.Keys(cases))
 	if only != "" && cases[only] == nil {

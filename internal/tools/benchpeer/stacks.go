@@ -118,7 +118,6 @@ func (b bench) measureStacks(ctx context.Context, s site, t tool, deploys []stac
 // writeStacksApp writes the assembly of stacks that have two parameters each, and import a value from the first. version is the value of
 // one parameter of the last stack.
 func writeStacksApp(dir string, stacks, version int) error {
-	type object = map[string]any
 	parameter := func(value any) object {
 		return object{"Type": "AWS::SSM::Parameter", "Properties": object{"Type": "String", "Value": value}}
 	}
