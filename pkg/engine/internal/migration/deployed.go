@@ -116,13 +116,19 @@ func (from deployed) load(ctx context.Context, d *draft.Stack) (missing []string
 	if err := checkSteady(d, old); err != nil {
 		return nil, err
 	}
-	if from.ids[d.Name], err = from.cfn.Resources(ctx, old.ID); err != nil {
-		return nil, err
-	}
+
+	var ids map[string]string
+	var listing errgroup.Group
+	listing.Go(func() (err error) {
+		ids, err = from.cfn.Resources(ctx, old.ID)
+		return err
+	})
 	body, err := withAppText{from.cfn, from.Session, d.Name}.Template(ctx, old.ID)
-	if err != nil {
+	if err := cmp.Or(listing.Wait(), err); err != nil {
 		return nil, err
 	}
+	from.ids[d.Name] = ids
+
 	if d.Template, err = template.Parse(body); err != nil {
 		return nil, err
 	}

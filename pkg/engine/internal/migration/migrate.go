@@ -87,10 +87,8 @@ func (h *handover) abortMigration(ctx context.Context, family []*statecmd.Stack)
 
 // retire makes the CloudFormation stacks retain all resources, and then deletes those stacks.
 func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, error) {
-	if err := h.save(ctx); err != nil {
-		return false, err
-	}
-	if err := h.ReleaseOwners(ctx); err != nil {
+	setMark(h.root, h.mark)
+	if err := h.CheckpointOwners(ctx); err != nil {
 		return false, err
 	}
 

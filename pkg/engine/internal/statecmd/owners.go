@@ -66,13 +66,17 @@ func (s *Session) AwaitOwners(ctx context.Context) error {
 	return nil
 }
 
-// ReleaseOwners releases that lock before the turn ends, if the run holds it. A command may call it once a Checkpoint has saved the new
-// owners.
-func (s *Session) ReleaseOwners(ctx context.Context) error {
+// CheckpointOwners is Checkpoint for a turn that has assigned its last resource. It then releases the lock of owners, if the run holds it.
+func (s *Session) CheckpointOwners(ctx context.Context) error {
 	if !slices.Contains(s.file.Held, OwnersLock) {
-		return nil
+		return s.Checkpoint(ctx)
 	}
-	return s.unlock(ctx, []addrs.StateAddress{OwnersLock})
+
+	// The save's write of the task file stops a duplicate of this turn, which relies on the lock.
+	if err := s.checkpoint(ctx, OwnersLock); err != nil {
+		return err
+	}
+	return s.runner.releaseLocks(ctx, s.header, []addrs.StateAddress{OwnersLock})
 }
 
 // unlockOwners releases that lock between two turns, so that no run holds it while it waits for CloudFormation or for another lock.

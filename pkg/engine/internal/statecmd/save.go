@@ -44,8 +44,10 @@ type change struct {
 
 // Checkpoint atomically saves the changed stacks, the memo, the report and the events. It fails if another process has ended the run, or if
 // the run has lost a lock.
-func (s *Session) Checkpoint(ctx context.Context) error {
-	if err := s.save(ctx, false); err != nil || s.DryRun {
+func (s *Session) Checkpoint(ctx context.Context) error { return s.checkpoint(ctx) }
+
+func (s *Session) checkpoint(ctx context.Context, spent ...addrs.StateAddress) error {
+	if err := s.save(ctx, false, spent...); err != nil || s.DryRun {
 		return err
 	}
 	if s.file.Result != "" {
@@ -61,7 +63,9 @@ func (s *Session) Checkpoint(ctx context.Context) error {
 
 func (st *Stack) changed() bool { return st.Remove || st.Working.Changed || st.Working.CleanupChanged }
 
-func (s *Session) save(ctx context.Context, last bool) error {
+// save stores the turn's work. spent has the locks that no later save needs. They stay in the task file's Locks, so they are released even
+// if the turn is interrupted.
+func (s *Session) save(ctx context.Context, last bool, spent ...addrs.StateAddress) error {
 	changes, err := s.changes()
 	if err != nil {
 		return err
@@ -70,6 +74,7 @@ func (s *Session) save(ctx context.Context, last bool) error {
 		return err
 	}
 	f := s.file
+	f.Held = slices.DeleteFunc(f.Held, func(ref addrs.StateAddress) bool { return slices.Contains(spent, ref) })
 	if s.memo != nil {
 		if f.Memo, err = format.Marshal(s.memo); err != nil {
 			return fmt.Errorf("encoding the memo of run %s: %w", s.header.RunID, err)
