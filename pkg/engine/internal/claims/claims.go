@@ -13,6 +13,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -115,10 +116,12 @@ func (s Store) write(ctx context.Context, key string, batch []*request) error {
 		if err != nil {
 			return nil, "", err
 		}
+
+		known := s.readStatuses(ctx, doc.Claimants, checks, batch)
 		changed := false
 		for _, r := range batch {
 			var after []Claimant
-			if after, r.conflict, err = s.add(ctx, doc.Claimants, checks, r.self, r.wanted, r.together); err != nil {
+			if after, r.conflict, err = s.add(ctx, doc.Claimants, known, checks, r); err != nil {
 				return nil, "", err
 			}
 			if r.conflict == nil {
@@ -135,9 +138,42 @@ func (s Store) write(ctx context.Context, key string, batch []*request) error {
 	})
 }
 
-// add returns the claimants after self has taken the wanted claims. It removes those that no longer count, if they are in the way or
-// among the first checks of the list.
-func (s Store) add(ctx context.Context, all []Claimant, checks int, self Claimant, wanted []Claim, together []addrs.StackRef) ([]Claimant, *Conflict, error) {
+// claimantStatus has the results of Store.status.
+type claimantStatus struct {
+	lock   *state.StandingLock
+	counts bool
+	err    error
+}
+
+// readStatuses concurrently checks the claimants that add will need for a batch, and returns the results by run ID. An error matters only
+// if add gets as far as its claimant.
+func (s Store) readStatuses(ctx context.Context, all []Claimant, checks int, batch []*request) map[string]claimantStatus {
+	var needed []Claimant
+	for i, other := range all {
+		needs := func(r *request) bool {
+			return other.RunID != r.self.RunID && (i < checks || len(blockedBy(other, r.self, r.wanted)) > 0)
+		}
+		if slices.ContainsFunc(batch, needs) {
+			needed = append(needed, other)
+		}
+	}
+
+	statuses, _ := parallel.Map(needed, func(other Claimant) (status claimantStatus, _ error) {
+		status.lock, status.counts, status.err = s.status(ctx, other)
+		return status, nil
+	})
+
+	known := make(map[string]claimantStatus, len(needed))
+	for i, other := range needed {
+		known[other.RunID] = statuses[i]
+	}
+	return known
+}
+
+// add returns the claimants after a request has taken its claims. It removes those that no longer count, if they are in the way or among
+// the first checks of the list.
+func (s Store) add(ctx context.Context, all []Claimant, known map[string]claimantStatus, checks int, r *request) ([]Claimant, *Conflict, error) {
+	self := r.self
 	self.Claims = map[string]Mode{}
 	var unchecked, checked []Claimant
 	for i, other := range all {
@@ -145,26 +181,29 @@ func (s Store) add(ctx context.Context, all []Claimant, checks int, self Claiman
 			maps.Copy(self.Claims, other.Claims)
 			continue
 		}
-		blocked := blockedBy(other, self, wanted)
+		blocked := blockedBy(other, self, r.wanted)
 		if len(blocked) == 0 && i >= checks {
 			unchecked = append(unchecked, other)
 			continue
 		}
-		lock, counts, err := s.status(ctx, other)
-		if err != nil {
-			return nil, nil, err
+		status, ok := known[other.RunID]
+		if !ok { // An earlier request of the batch has added or changed it.
+			status.lock, status.counts, status.err = s.status(ctx, other)
 		}
-		if !counts {
+		if status.err != nil {
+			return nil, nil, status.err
+		}
+		if !status.counts {
 			continue
 		}
 		for _, c := range blocked {
-			if lock != nil || (neededForRollback(other.Claims[c.Key], c.Mode) && !slices.Contains(together, other.Stack)) {
-				return nil, &Conflict{Claim: c, Claimant: other, Lock: lock}, nil
+			if status.lock != nil || (neededForRollback(other.Claims[c.Key], c.Mode) && !slices.Contains(r.together, other.Stack)) {
+				return nil, &Conflict{Claim: c, Claimant: other, Lock: status.lock}, nil
 			}
 		}
 		checked = append(checked, other)
 	}
-	for _, c := range wanted {
+	for _, c := range r.wanted {
 		self.Claims[c.Key] = max(self.Claims[c.Key], c.Mode)
 	}
 	return slices.Concat(unchecked, checked, []Claimant{self}), nil, nil
