@@ -19,7 +19,7 @@ func (f Files) Snapshot(ctx context.Context) {
 	index := layout.DeploymentIndex.Key(strings.TrimSuffix(keyBase(f.store, (*state.Store).StateKey), "/"), f.Name, partition.Region(f.Region))
 	for _, started := range []context.Context{
 		f.AheadOfPlan(ctx), f.AheadOfFirstDeploy(ctx),
-		ahead.Read(ctx, objects, f.LockKey(), f.store.ExportsKey(f.Region), index, f.bucket.DeployedKey(f.StackRef)),
+		ahead.Read(ctx, objects, f.LockKey(), f.store.ExportsKey(f.Region), index, f.bucket.DeployedKey(f.StackRef), f.bucket.movesKey(f.StackRef)),
 		ahead.List(ctx, objects, f.QueuePrefix()),
 	} {
 		ahead.Wait(started)
