@@ -105,7 +105,7 @@ type writer struct {
 	// owned has the objects that this process created and will write again.
 	owned map[string]*object
 	// written has the keys that this process has already written, for the kinds Document, Note and Sign. With it, a second create of a key
-	// can be rejected without a request to the store.
+	// can be rejected without a request to the store. It also has each Sign that a read has found.
 	written map[string]bool
 	// runCreatedAt has the creation time of each run that this process created.
 	runCreatedAt map[string]time.Time
@@ -136,6 +136,8 @@ type writer struct {
 	guards map[string]*guard
 	// signalReadAt has the time at which each Sign object (a signal to a run) was last read.
 	signalReadAt map[string]time.Time
+	// refreshing has the keys of the Sign objects that are being read in the background.
+	refreshing map[string]bool
 	// unlockedReads caches the lock-protected (Guarded) files that were read without holding their lock.
 	unlockedReads map[string]cachedObject
 	// changed is the time at which this process last wrote a file that is protected by a lock.
@@ -173,7 +175,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 		runCreatedAt: map[string]time.Time{}, takenOver: map[string]bool{}, independent: map[string]bool{}, private: map[string]bool{},
 		held: map[string]*hold{}, guards: map[string]*guard{}, signalReadAt: map[string]time.Time{}, unlockedReads: map[string]cachedObject{},
 		changedAt: map[string]time.Time{}, failures: map[string]error{}, snapshot: map[string]cachedObject{},
-		unreleased: map[string]failedRelease{}, parents: map[string]string{},
+		unreleased: map[string]failedRelease{}, parents: map[string]string{}, refreshing: map[string]bool{},
 	}}
 }
 
@@ -525,6 +527,9 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 		return o, false, err
 	}
 	k, ok := s.readCached(key, age)
+	if ok {
+		s.refreshSign(ctx, key)
+	}
 	if !ok && !objectstore.IsFresh(ctx) {
 		k, ok = s.inSnapshot(key)
 	}

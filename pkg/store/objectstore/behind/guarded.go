@@ -126,6 +126,35 @@ func (s *writer) readCached(key string, age time.Duration) (k cachedObject, ok b
 	return k, false
 }
 
+// refreshSign reads a Sign in the background once half of its cached absence has passed. A run that checks often then never waits for the
+// store, and still never relies on a read that is older than briefCacheTTL.
+func (s *writer) refreshSign(ctx context.Context, key string) {
+	kind, run := s.kind(key)
+	if kind != Sign {
+		return
+	}
+
+	s.mu.Lock()
+	asked := s.wall()
+	due := !s.refreshing[key] && asked.Sub(later(s.signalReadAt[key], s.runCreatedAt[run])) >= briefCacheTTL/2
+	if due {
+		s.refreshing[key] = true
+	}
+	s.mu.Unlock()
+	if !due {
+		return
+	}
+
+	s.Do(func() {
+		o, err := s.to.Get(context.WithoutCancel(ctx), key)
+		s.cacheRead(key, asked, &o, err)
+
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.refreshing, key)
+	})
+}
+
 // cacheRead caches the result of a read that began at the given time. It does not cache a file that this process has changed since then,
 // because the read may have returned the earlier content.
 func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, err error) {
@@ -137,8 +166,10 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 	defer s.mu.Unlock()
 	switch kind {
 	case Sign:
-		if err != nil {
-			s.signalReadAt[key] = asked
+		if err == nil {
+			s.written[key] = true
+		} else {
+			s.signalReadAt[key] = later(s.signalReadAt[key], asked)
 		}
 	case Lock:
 		g := s.guards[of]

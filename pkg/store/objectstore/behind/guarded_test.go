@@ -331,3 +331,35 @@ func TestTheLockOfARunThatWasTakenOverIsLeftToTheOtherProcess(t *testing.T) {
 		}
 	})
 }
+
+func TestFrequentChecksForASignalDoNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		reads := 0
+		d, s := newCountingStore(&reads)
+		read(t, s, "r/sign", "")
+
+		const pause = 300 * time.Millisecond
+		began := time.Now()
+		for range 20 {
+			time.Sleep(pause)
+			read(t, s, "r/sign", "")
+		}
+		if waited := time.Since(began) - 20*pause; waited != 0 {
+			t.Errorf("the checks have waited for %s, want no wait", waited)
+		}
+
+		if _, err := d.Put(t.Context(), "r/sign", []byte("stop"), objectstore.Condition{}); err != nil {
+			t.Fatal(err)
+		}
+		written := time.Now()
+		for {
+			time.Sleep(pause)
+			if _, err := s.Get(t.Context(), "r/sign"); err == nil {
+				break
+			}
+			if time.Since(written) >= 2*time.Second {
+				t.Fatal("the signal is still not found after two seconds")
+			}
+		}
+	})
+}
