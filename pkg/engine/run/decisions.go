@@ -106,6 +106,7 @@ func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, next ste
 	invocationOf(ctx).handOn(stored)
 	if t.Memory != nil && !existed && next.Kind != step.Done {
 		t.Memory.Keep(t)
+		t.Memory.StartSave(t, stored, e.Beside)
 	}
 	return t.Decision.Step, nil
 }

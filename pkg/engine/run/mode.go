@@ -9,6 +9,7 @@ func (e *Engine) mode() scheduler.Mode {
 	return scheduler.Mode{
 		Distributed: distributed,
 		Together:    e.Together && !distributed,
+		Background:  e.Beside != nil,
 		Admits:      admits,
 		SecretNames: admits && e.Vault != nil,
 	}

@@ -162,6 +162,9 @@ func (e *Engine) takeStep(ctx context.Context, in PlannerInput) (h runlog.Header
 		s, err = e.Admit(ctx, in)
 		return h, s, err
 	}
+	if err := e.memory().AwaitSave(ctx, in.RunID); err != nil {
+		return h, s, err
+	}
 	if h, err = e.ownHeader(ctx, in); err != nil {
 		return h, s, err
 	}

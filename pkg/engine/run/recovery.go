@@ -28,6 +28,8 @@ func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
 
 // recoverWithCause is Settle with the error that the run's execution has caught, which may be nil.
 func (e *Engine) recoverWithCause(ctx context.Context, runID string, caught *Refusal) (Settled, error) {
+	_ = e.memory().AwaitSave(ctx, runID) // The recovery saves the state itself.
+
 	h, err := e.runs().Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) {
 		// The execution's input was refused before a run was created, so there is nothing to recover.

@@ -76,21 +76,28 @@ type finishedDeploy struct {
 	dropped map[string]any
 }
 
-// resolveOutputs evaluates the template's outputs against the final state, and publishes the secret ones for other stacks.
-func (d *finishedDeploy) resolveOutputs(ctx context.Context) error {
-	h := d.header
+// evaluateOutputs evaluates the template's outputs against the final state, and changes nothing. The plan's facts must be open.
+func (d *finishedDeploy) evaluateOutputs(ctx context.Context) (in diff.Input, set diff.OutputSet, hidden secrets.Outputs, err error) {
 	facts := &d.file.Facts
-	if err := facts.Open(ctx, d.Sealing.Vault, h.Root); err != nil {
-		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
-	}
 	places := facts.Places(d.Sealing, d.stack, d.template, d.ws.Masked)
 	if err := places.OpenSealed(ctx); err != nil {
-		return err
+		return in, set, nil, err
 	}
-	in := diff.Input{Record: places.WithOpened(d.ws.Record), Template: d.template, Conditions: facts.Conditions, Scope: places.Scope()}
+
+	in = diff.Input{Record: places.WithOpened(d.ws.Record), Template: d.template, Conditions: facts.Conditions, Scope: places.Scope()}
 	in.Dependencies = template.Dependencies(d.template, facts.Conditions)
-	set := diff.EvaluateOutputs(in)
-	hidden, err := places.Outputs(ctx, h.Root, set, workingstate.Readable(d.ws.Record), d.ops)
+	set = diff.EvaluateOutputs(in)
+	hidden, err = places.Outputs(ctx, d.header.Root, set, workingstate.Readable(d.ws.Record), d.ops)
+	return in, set, hidden, err
+}
+
+// resolveOutputs chooses the outputs to store, and publishes the secret ones for other stacks.
+func (d *finishedDeploy) resolveOutputs(ctx context.Context) error {
+	h := d.header
+	if err := d.file.Facts.Open(ctx, d.Sealing.Vault, h.Root); err != nil {
+		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
+	}
+	in, set, hidden, err := d.evaluateOutputs(ctx)
 	if err != nil {
 		return err
 	}
@@ -208,12 +215,17 @@ func (d *finishedDeploy) hasSeenStable(logicalID string) bool {
 	return slices.Contains(d.file.Stable, logicalID) || (awaited && op.Status == runlog.OpSucceeded)
 }
 
-// save stores the working state as the deploy's generation.
-func (d *finishedDeploy) save(ctx context.Context) error {
+// recordSettings records the stack's role and termination protection, and returns the deploy's generation.
+func (d *finishedDeploy) recordSettings() state.Generation {
 	gen := d.file.Generation()
 	// Under an approval, a deploy counts as a change until its role and its template are stored.
 	d.ws.RecordOrigin(d.stack.Role, gen, d.stack.Approval != nil)
-	if err := d.Save(ctx, d.ws, *d.header, d.ws.Protect(gen, d.stack.TerminationProtection)); err != nil {
+	return d.ws.Protect(gen, d.stack.TerminationProtection)
+}
+
+// save stores the working state as the deploy's generation.
+func (d *finishedDeploy) save(ctx context.Context) error {
+	if err := d.Save(ctx, d.ws, *d.header, d.recordSettings()); err != nil {
 		return err
 	}
 	d.header.StateETag = d.ws.StateETag

@@ -22,7 +22,8 @@ func lastDecision(ctx context.Context, objects objectstore.Store, h runlog.Heade
 	if h.Decision == 0 {
 		return last, nil
 	}
-	return last, runstore.Get(ctx, objects, runstore.DecisionKey(h.RunID, h.Decision), &last)
+	err = runstore.Get(ctx, objects, runstore.DecisionKey(h.RunID, h.Decision), &last)
+	return last.withBackgroundSave(h), err
 }
 
 // WorkDone reports whether a run has no work left except to close.
@@ -50,6 +51,8 @@ type Decision struct {
 	Folded []string `json:"folded"`
 	// Pending lists the operations whose results were applied but not saved yet. A turn that reloads the state must apply them again.
 	Pending []string `json:"pending,omitempty"`
+	// SavesOver is set if the state is saved during the step's wave. It is the ETag of the state before that save, or "" for the first one.
+	SavesOver *string `json:"savesOver,omitempty"`
 	// Links lists the operations with which the provisioners of the step's wave may continue: links and siblings.
 	Links []string `json:"links,omitempty"`
 	// History estimates the number of events in the history of the current Step Functions execution.

@@ -26,6 +26,6 @@
 //   - waits.go, polling.go and notifier.go: how long waits and slices last, and how a waiting run is woken.
 //   - strikes.go, throttling.go and cancellation.go: functions that crash or are throttled, and cancelled runs.
 //   - stack_stop.go: when a run is stopping, and how a failure reaches the other nested stacks.
-//   - save.go: when and how the state is saved.
+//   - save.go and save_*.go: when and how the state is saved.
 //   - close.go and close_*.go: the outputs, exports, rollback journal and result of a finished run.
 package scheduler

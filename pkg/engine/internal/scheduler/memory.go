@@ -29,6 +29,8 @@ const maxCachedOps = 20000
 type Memory struct {
 	mu   sync.Mutex
 	runs []*cachedTurn // the most recent one is last
+	// saves has the background saves that no step has waited for yet, by run ID.
+	saves map[string]*backgroundSave
 	// planning and claiming are kept here because all engines of a process share their Memory.
 	planning planner.Cache
 	claiming claims.Batches

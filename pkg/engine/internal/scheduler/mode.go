@@ -9,6 +9,8 @@ type Mode struct {
 	// Together is true if one process both chooses the waves and executes them, and its waiting operations are notified in memory. It
 	// excludes Distributed.
 	Together bool
+	// Background is true if the process outlives its steps, so that work can go on between them. Only --direct sets it.
+	Background bool
 	// Admits is true if the engine turns uploads into runs under an admission policy.
 	Admits bool
 	// SecretNames is true if callers can start executions, so that the engine must choose names that they can't compute.

@@ -42,6 +42,8 @@ type StackTurn struct {
 	// followed counts the runs of nested stacks in flight.
 	followed int
 	*stackCache
+	// reused is true if stackCache is that of the previous turn.
+	reused bool
 	// foreign is true if another process has written the state since this run last saved it.
 	foreign bool
 	// resolves is the resolver for the current state. It is created on first use, and reset when the state changes.
@@ -123,8 +125,12 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 			s.Finishing()
 		}
 	}
-	if next.Done || phaseBegins || s.Writer.Due(s.working, len(s.byID)) {
-		if err := s.Writer.Save(ctx, s.working, s.Header, s.File.Interim(s.working)); err != nil {
+	switch required := next.Done || phaseBegins; {
+	case !required && !s.Writer.Due(s.working, len(s.byID)):
+	case !required && s.maySaveInBackground():
+		s.postponeSave(ctx)
+	default:
+		if err := s.Writer.Save(ctx, s.working, s.Header, s.generation(ctx, next)); err != nil {
 			return step.Step{}, err
 		}
 	}

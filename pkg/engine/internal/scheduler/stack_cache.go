@@ -45,6 +45,7 @@ func (s *StackTurn) begin(ctx context.Context) error {
 		}
 		if etag == cached.working.StateETag {
 			s.stackCache = cached
+			s.reused = true
 			return nil
 		}
 	}

@@ -86,6 +86,8 @@ type Turn struct {
 	sealed planner.File
 	// ended is when an operation last ended, or began to stop.
 	ended time.Time
+	// postponed is the save that follows the decision, or nil.
+	postponed func(runlog.Header) error
 }
 
 // Load reads the run's request, plan, previous decision, operations and cancellation, and initializes Decision.
@@ -98,6 +100,7 @@ func (t *Turn) Load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	t.Last = t.Last.withBackgroundSave(t.Header)
 	t.sealed, t.Events.Origins = t.File, t.File.Display.Origins
 	if err := t.File.Facts.Open(ctx, t.Sealing.Vault, t.Header.Root); err != nil {
 		return fmt.Errorf("reading the parameters of run %s: %w", t.Header.RunID, err)
