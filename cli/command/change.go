@@ -81,8 +81,6 @@ func checkMessage(message string) error {
 // check validates the flags, and the options that deploy, destroy and rollback share.
 func (f *changeFlags) check(streams *views.Streams, given option.Given) error {
 	switch {
-	case given.Concurrency < 1:
-		return usage("--concurrency must be at least 1", "")
 	case given.LockTimeout < 0 || given.LockTimeout > run.MaxWaitForLock*time.Second:
 		return usage("--wait-for-lock must be between 0 and 2h", "")
 	case f.Detach && f.JSONInto != "":
@@ -94,7 +92,7 @@ func (f *changeFlags) check(streams *views.Streams, given option.Given) error {
 		return err
 	}
 
-	if given.Concurrency < defaultConcurrency {
+	if given.Concurrency != 0 && given.Concurrency < defaultConcurrency {
 		streams.Notice("--concurrency %d lowers the limit on a stack's operations from %d. Unlike in cdk, it is not the number of stacks.",
 			given.Concurrency, defaultConcurrency)
 	}

@@ -49,6 +49,9 @@ func (f *desiredFlags) prepare(fs *pflag.FlagSet, args []string) (err error) {
 
 // prepareDeploy is like prepare, for a command that also has the options for carrying the plan out.
 func (f *desiredFlags) prepareDeploy(inv *invocation, args []string) (err error) {
+	if err := prepareConcurrency(inv.cmd.Flags(), &f.given); err != nil {
+		return err
+	}
 	if err := prepareStackLimit(inv.cmd.Flags(), &f.given); err != nil {
 		return err
 	}

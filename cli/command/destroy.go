@@ -63,6 +63,9 @@ A preview is always destroyed with everything that it has created, including ret
 }
 
 func runDestroy(ctx context.Context, inv *invocation, f *destroyFlags, args []string) (err error) {
+	if err := prepareConcurrency(inv.cmd.Flags(), &f.given); err != nil {
+		return err
+	}
 	if err := prepareStackLimit(inv.cmd.Flags(), &f.given); err != nil {
 		return err
 	}

@@ -94,6 +94,16 @@ func parseTags(values []string) (tags map[string]string, err error) {
 	return tags, nil
 }
 
+// prepareConcurrency validates --concurrency. Without the flag, the mode decides how many operations run at once.
+func prepareConcurrency(fs *pflag.FlagSet, given *option.Given) error {
+	if !fs.Changed("concurrency") {
+		given.Concurrency = 0
+	} else if given.Concurrency < 1 {
+		return usage("--concurrency must be at least 1", "")
+	}
+	return nil
+}
+
 // prepareStackLimit validates --stack-concurrency. Without the flag, the number of stacks that run at once depends on their sizes.
 func prepareStackLimit(fs *pflag.FlagSet, given *option.Given) error {
 	if given.Stacks < 1 {

@@ -80,6 +80,9 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 			return err
 		}
 	}
+	if err := prepareConcurrency(inv.cmd.Flags(), &f.given); err != nil {
+		return err
+	}
 	if err := f.change.check(inv.Streams, f.given); err != nil {
 		return err
 	}

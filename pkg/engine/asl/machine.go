@@ -55,6 +55,8 @@ type state struct {
 	itemSelector *template
 	concurrency  int
 	processor    *scope
+	// concurrencyField is set by Machine.WithConcurrencyField.
+	concurrencyField string
 
 	// Fields of a Choice state.
 	choices []choice

@@ -76,7 +76,7 @@ type iterations struct {
 func (its *iterations) run(items []any) error {
 	// This channel is a semaphore that limits the concurrent iterations. Its values are event IDs. A finished iteration puts in the ID of its
 	// last event. The iteration that takes its place uses that ID as its previousEventId.
-	capacity := make(chan int64, its.visit.state.concurrency)
+	capacity := make(chan int64, its.visit.state.concurrencyFor(its.data))
 	for range cap(capacity) {
 		capacity <- its.visit.last
 	}

@@ -57,7 +57,7 @@ func OptionNames(o request.Options) []string {
 		names = append(names, "prune")
 	}
 	if o.Concurrency == plan.MapWidth {
-		// Don't list Concurrency if it has the default value, because the CLI sends that value even if the user did not set the option.
+		// Don't list Concurrency if it has the default value, because the CLI of earlier releases sends that value even if the user did not set the option.
 		o.Concurrency = 0
 	}
 	if o.Stacks == request.StacksAtOnce {

@@ -197,7 +197,10 @@ var Table = []Option{
 	},
 	{
 		Key: "concurrency", Step: "concurrency", Harmless: howOrWhen,
-		Flags: []Flag{{Name: "concurrency", Commands: and(preparing, "destroy", "rollback"), Default: plan.MapWidth, Usage: "run at most `N` operations of a stack at once"}},
+		Flags: []Flag{{
+			Name: "concurrency", Commands: and(preparing, "destroy", "rollback"), Default: plan.MapWidth,
+			Usage: "run at most `N` operations of a stack at once; without this flag, --direct runs up to 64",
+		}},
 	},
 	{
 		Key: "stacks", Step: "stackConcurrency", Harmless: howOrWhen,

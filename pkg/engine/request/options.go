@@ -24,7 +24,7 @@ func IsOnDrift(word string) bool {
 
 // Options are the settings of a deploy or destroy.
 type Options struct {
-	// Concurrency caps the operations in one wave. 0 means 40.
+	// Concurrency caps the operations in one wave. 0 means 40, or up to 64 with --direct.
 	Concurrency int `json:"concurrency,omitempty"`
 	// NoRollback keeps the changes of a failed deploy.
 	NoRollback bool `json:"noRollback,omitempty"`

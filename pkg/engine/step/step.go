@@ -33,6 +33,8 @@ type Step struct {
 	Epoch int    `json:"epoch,omitempty"`
 	Slice int    `json:"slice,omitempty"`
 	Items []Item `json:"items,omitempty"`
+	// Width is how many items run at once, if that is more than Step Functions allows. A control plane never sets it.
+	Width int `json:"width,omitempty"`
 	// Seconds is how long to wait.
 	Seconds int `json:"seconds,omitempty"`
 	// Stacks lists the stack runs that end the wait early when they finish.

@@ -28,7 +28,8 @@ const (
 	runExecutions       = "arn:aws:states:us-east-1:000000000000:execution:slipway-run:"
 )
 
-// machines loads the state machine definitions that ship with Slipway. Lambda's time limit does not apply to builds and uploads here.
+// machines loads the state machine definitions that ship with Slipway. Lambda's time limit does not apply to builds and uploads here,
+// and the scheduler may make a wave wider than Step Functions allows.
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	loaded, err := shipped.Machines(shipped.Names{
 		Planner: plannerFunction, Provisioner: provisionerFunction, Publisher: publisherFunction, Janitor: janitorFunction,
@@ -37,7 +38,7 @@ var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	loaded[runMachine] = loaded[runMachine].WithoutTimeout("Publish asset")
+	loaded[runMachine] = loaded[runMachine].WithoutTimeout("Publish asset").WithConcurrencyField("Run wave", "width")
 	return loaded, nil
 })
 

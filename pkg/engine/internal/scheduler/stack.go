@@ -280,7 +280,7 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 	s.Events.Write(ctx, ev)
 	next.Waiting += s.queued()
 	slice := s.SliceOf(next, len(items), cut)
-	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
+	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items, Width: s.widen(inputs, len(items))}, nil
 }
 
 // reportConflicts warns about the resources whose entries in the state another tool changed during the run.

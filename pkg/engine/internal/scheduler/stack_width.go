@@ -4,9 +4,16 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/providers/pace"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
+
+// directWidth is how many items of a wave --direct may run at once. Each one writes its entry and its event, and the process makes 128
+// writes to the state bucket at once.
+const directWidth = 64
 
 // narrow limits a wave to the run's capacity, and returns the operations that it has left out. Starts come first, and then the
 // operations that were polled least recently. A nested stack needs no provisioner, so it is never left out. Siblings need one together.
@@ -33,6 +40,44 @@ func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 	slices.SortStableFunc(next.Poll, func(a, b string) int { return cmp.Compare(s.Ops[a].Wave, s.Ops[b].Wave) })
 	next.Poll = slices.DeleteFunc(next.Poll, noRoom)
 	return next, left
+}
+
+// widen returns step.Step.Width for a wave. Only --direct runs more items at once than Step Functions does, and only if neither one service
+// nor Cloud Control then gets more operations at once.
+func (s *StackTurn) widen(inputs map[string]runstore.OperationInput, items int) int {
+	width := min(cmp.Or(s.Request.Options.Concurrency, directWidth), directWidth)
+	if !s.Mode.Background || min(width, items) <= plan.MapWidth {
+		return 0
+	}
+
+	byService := map[string]int{}
+	indirect := 0
+	for _, in := range inputs {
+		service := pace.Service(in.Operation.Type)
+		byService[service]++
+		if !s.staysWithSDK(in) {
+			indirect++
+		}
+		if max(byService[service], indirect) > plan.MapWidth {
+			return 0
+		}
+	}
+	return width
+}
+
+// staysWithSDK reports whether an operation is known to use only its type's SDK provider. Any update may be handed over to Cloud Control.
+func (s *StackTurn) staysWithSDK(in runstore.OperationInput) bool {
+	createsOrDeletes := in.Operation.Action == plan.ActionCreate || in.Operation.Action == plan.ActionDelete
+	if !createsOrDeletes || in.CloudControl || in.OwnStack || in.Schema != nil || provider.IsCustom(in.Operation.Type) {
+		return false
+	}
+
+	recorded := in.Route
+	if in.Creates() && recorded == provider.RouteSDK {
+		recorded = ""
+	}
+	_, route, err := s.Writer.Live.Providers.For(in.Operation.Type, recorded, provider.Given(in.Operation.Type, in.Properties))
+	return err == nil && route == provider.RouteSDK
 }
 
 // unfinishedRound reports whether the round of polls needs another wave. due has the operations that were due, and left has those that
