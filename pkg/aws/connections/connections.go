@@ -1,6 +1,6 @@
-// Package connections has the HTTP client for all requests to AWS. It shares connections, gives up a request that makes no progress,
-// reports one that got no connection, and corrects signatures if this machine's clock is wrong. The proxy and the CA bundle are those of
-// the AWS configuration.
+// Package connections has the HTTP client for all requests to AWS. It shares connections, opens them in advance, gives up a request
+// that makes no progress, reports one that got no connection, and corrects signatures if this machine's clock is wrong. The proxy and the
+// CA bundle are those of the AWS configuration.
 package connections
 
 import (
@@ -20,6 +20,8 @@ const idlePerHost = 128
 
 type client struct {
 	next aws.HTTPClient
+	// spares is nil if next comes from the caller.
+	spares *Spares
 	// offset is how far AWS's clock is ahead of this machine's, in nanoseconds.
 	offset atomic.Int64
 }
@@ -34,13 +36,23 @@ func clientOf(base aws.HTTPClient) *client {
 	case *client:
 		return base
 	case *awshttp.BuildableClient:
-		return &client{next: base.WithTransportOptions(func(t *http.Transport) {
+		return withSpares(base.WithTransportOptions(func(t *http.Transport) {
 			t.MaxIdleConnsPerHost = idlePerHost
 			t.MaxIdleConns = 4 * idlePerHost
 			t.HTTP2 = &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout}
-		}).Freeze()}
+		}))
 	}
 	return &client{next: base}
+}
+
+// withSpares builds a client whose requests prefer its spare connections.
+func withSpares(base *awshttp.BuildableClient) *client {
+	c := &client{next: base.Freeze()}
+	if built, ok := c.next.(*http.Client); ok {
+		c.spares = newSpares(base.GetTransport(), built.Transport)
+		built.Transport = c.spares
+	}
+	return c
 }
 
 // Configure returns cfg with the shared client, the request log, and signatures by AWS's clock. It is idempotent.

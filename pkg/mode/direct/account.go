@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -31,7 +32,11 @@ func Account(ctx context.Context, cfg aws.Config) (string, error) {
 }
 
 // identity remembers whom the credentials belong to, once STS has responded.
-type identity struct{ arn atomic.Pointer[string] }
+type identity struct {
+	arn atomic.Pointer[string]
+	// spares gets the connections to the account's state bucket. It may be nil.
+	spares *connections.Spares
+}
 
 // await returns the ARN of the credentials, or "" if they can't be verified. bucket must be the one that findBucket has returned.
 func (id *identity) await(ctx context.Context, bucket *statebucket.Store) string {
@@ -77,7 +82,7 @@ func lacksCredentials(err error) bool {
 func (id *identity) findBucket(ctx context.Context, opts Options) (account string, bucket *statebucket.Store, err error) {
 	guess, remember := guessAccount(ctx, opts)
 	if guess != "" {
-		bucket = bucketOf(ctx, guess, opts)
+		bucket = id.bucketOf(ctx, guess, opts)
 	}
 	if guess != "" && opts.VerifyLater && guessIsReliable(ctx, opts.Config) {
 		return guess, id.verified(ctx, bucket, guess, opts.Config, remember), nil
@@ -86,7 +91,7 @@ func (id *identity) findBucket(ctx context.Context, opts Options) (account strin
 		return account, bucket, err
 	}
 	remember(account)
-	return account, bucketOf(ctx, account, opts), nil
+	return account, id.bucketOf(ctx, account, opts), nil
 }
 
 // guessIsReliable reports whether an account ID that was guessed without calling STS can be trusted. An ID that is part of static
@@ -142,10 +147,15 @@ func guessAccount(ctx context.Context, opts Options) (guess string, remember fun
 }
 
 // bucketOf starts a background lookup of an account's state bucket, and returns a store for that bucket.
-func bucketOf(ctx context.Context, account string, opts Options) *statebucket.Store {
+func (id *identity) bucketOf(ctx context.Context, account string, opts Options) *statebucket.Store {
 	cfg := opts.Config
+	finding := cfg
+	if id.spares != nil {
+		finding.HTTPClient = bucketFinder{HTTPClient: cfg.HTTPClient, spares: id.spares, unlikely: statebucket.LegacyName(account, cfg.Region)}
+	}
+
 	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
-		found, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, opts.Bucket)
+		found, err := statebucket.Resolve(ctx, finding, account, cfg.Region, opts.Bucket)
 		if err != nil {
 			return nil, found, executionrole.ExplainMissingBucket(ctx, cfg, opts.ControlPlane, err)
 		}

@@ -101,6 +101,8 @@ type Plane struct {
 	planeRegion string
 	bucket      *statebucket.Store
 	heartbeat   *heartbeater
+	// spares is nil if the HTTP client comes from the caller.
+	spares *connections.Spares
 	// writeBehind wraps the state bucket. It writes the objects of this process's runs in the background, so that a run need not wait for S3.
 	writeBehind *behind.Store
 	// transient holds the run ID of the last plan that was kept only in memory, and not written to the state bucket.
@@ -141,7 +143,8 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	heartbeat := &heartbeater{clock: clk, logger: logger, network: network}
 	forBucket := opts
 	forBucket.Config = heartbeat.guardWrites(cfg)
-	caller := &identity{}
+	spares := connections.SparesOf(cfg.HTTPClient)
+	caller := &identity{spares: spares}
 	account, bucket, err := caller.findBucket(ctx, forBucket)
 	if err != nil {
 		return nil, err
@@ -152,7 +155,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	}
 	heartbeat.process = process
 	process.KeepsFiles = opts.ReadOnly // The next process that can write needs them to delete the heartbeats.
-	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket, heartbeat: heartbeat}
+	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket, heartbeat: heartbeat, spares: spares}
 	var urls macro.Templates = templates{plane: p}
 	if opts.ReadOnly {
 		p.bucket = p.withWritesInMemory(ctx, bucket)

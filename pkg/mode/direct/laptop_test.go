@@ -39,6 +39,8 @@ type laptop struct {
 	// parameters are the values of template parameters, and readOnly is Options.ReadOnly.
 	parameters map[string]map[string]string
 	readOnly   bool
+	// client, if set, replaces the laptop's own Do.
+	client aws.HTTPClient
 
 	mu       sync.Mutex
 	requests int
@@ -135,7 +137,7 @@ func (l *laptop) offlineBefore(operation string, d time.Duration) {
 func (l *laptop) directOptions() Options {
 	return Options{Dir: l.dir, Bucket: statebucket.Choice{Bucket: stateBucket}, ReadOnly: l.readOnly, Config: aws.Config{
 		Region: fakeaws.Region, Credentials: credentials.NewStaticCredentialsProvider(fakeaws.Account, "test", ""),
-		BaseEndpoint: aws.String("http://aws.invalid"), HTTPClient: l,
+		BaseEndpoint: aws.String("http://aws.invalid"), HTTPClient: cmp.Or[aws.HTTPClient](l.client, l),
 	}}
 }
 

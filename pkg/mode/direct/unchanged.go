@@ -16,6 +16,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.opts.ReadOnly && !onlyPlans(sub) {
 		return "", errReadOnly
 	}
+	p.openConnections(ctx, stacks, sub)
 	if !p.expectsNoChanges(ctx, sub) {
 		return p.Plane.Submit(ctx, asm, stacks, sub)
 	}

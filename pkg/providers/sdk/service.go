@@ -33,6 +33,8 @@ type Set interface {
 	Providers(Env) map[string]provider.Provider
 	// Coverage reports which properties each type's provider can set.
 	Coverage() []Coverage
+	// Client returns a new client of the service, or nil if the type is not one of its own.
+	Client(cfg aws.Config, typeName string) any
 }
 
 // Env has the dependencies of the providers.
@@ -69,6 +71,14 @@ func (s Service[C]) Providers(env Env) map[string]provider.Provider {
 		out[k.Type] = &machine[C]{kind: k, errors: s.Errors, client: clients, clock: env.Clock}
 	}
 	return out
+}
+
+// Client implements Set.
+func (s Service[C]) Client(cfg aws.Config, typeName string) any {
+	if !slices.ContainsFunc(s.Kinds, func(k Kind[C]) bool { return k.Type == typeName }) {
+		return nil
+	}
+	return s.New(cfg)
 }
 
 // Coverage implements Set.

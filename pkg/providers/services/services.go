@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk/acm"
@@ -116,6 +118,19 @@ func Providers(env sdk.Env) map[string]provider.Provider {
 		}
 	}
 	return out
+}
+
+// Clients returns a client of the service of each given type that has an SDK provider.
+func Clients(cfg aws.Config, typeNames []string) map[string]any {
+	clients := map[string]any{}
+	for _, set := range All() {
+		for _, typeName := range typeNames {
+			if client := set.Client(cfg, typeName); client != nil {
+				clients[typeName] = client
+			}
+		}
+	}
+	return clients
 }
 
 // Coverage lists the properties that each type's provider can set, by type name.
