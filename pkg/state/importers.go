@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
@@ -52,6 +53,13 @@ func (s *Store) findReaders(ctx context.Context, scope Scope, stack, region stri
 	if err != nil {
 		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
 	}
+
+	type candidate struct {
+		ref        Ref
+		readers    []Reader
+		unreadable error
+	}
+	var candidates []candidate
 	for _, r := range records {
 		if r.ref.Region == partition.Region(region) && within(r.ref.Stack, stack) {
 			continue
@@ -73,15 +81,21 @@ func (s *Store) findReaders(ctx context.Context, scope Scope, stack, region stri
 		if errors.Is(unreadable, ErrNotFound) || unreadable == nil && len(readers) == 0 {
 			continue
 		}
-		if ok, err := scope.matches(ctx, r.ref); err != nil {
-			return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
-		} else if !ok {
+		candidates = append(candidates, candidate{r.ref, readers, unreadable})
+	}
+
+	matches, err := parallel.Map(candidates, func(c candidate) (bool, error) { return scope.matches(ctx, c.ref) })
+	if err != nil {
+		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
+	}
+	for i, c := range candidates {
+		if !matches[i] {
 			continue
 		}
-		if unreadable != nil {
-			unread = append(unread, Unread{Stack: r.ref.Stack, Region: r.ref.Region, Err: unreadable})
+		if c.unreadable != nil {
+			unread = append(unread, Unread{Stack: c.ref.Stack, Region: c.ref.Region, Err: c.unreadable})
 		}
-		found = append(found, readers...)
+		found = append(found, c.readers...)
 	}
 	return found, unread, nil
 }

@@ -2,7 +2,7 @@ package state
 
 import "context"
 
-// Scope limits a search to some of a store's stacks. The zero Scope includes all.
+// Scope limits a search to some of a store's stacks. The zero Scope includes all. Its functions may be called concurrently.
 type Scope struct {
 	// Read is called before a stack's state is read. If it returns false, the stack is skipped.
 	Read func(context.Context, Ref) (bool, error)
