@@ -133,6 +133,42 @@ func TestTheRoundTripsOfAFirstDeploy(t *testing.T) {
 	})
 }
 
+// timed is a provider whose creates take the given times. It notes when each has begun.
+type timed struct {
+	instant
+	takes map[string]time.Duration
+	began sync.Map
+}
+
+func (p *timed) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	p.began.Store(req.LogicalID, time.Now())
+	time.Sleep(p.takes[req.LogicalID])
+	return p.instant.Create(ctx, req)
+}
+
+func (p *timed) start(logicalID string) time.Time {
+	at, _ := p.began.Load(logicalID)
+	return at.(time.Time)
+}
+
+func TestAChainEndsIfOthersBecomeReadyDuringItsCheckForACancellation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const slow = 25 * trip
+		p := planeWithLatency(t)
+		queues := &timed{takes: map[string]time.Duration{"Head": slow, "A1": slow + trip/2, "A2": slow + trip/2, "Link": slow}}
+		p.Engine.Providers = &provider.Registry{Direct: map[string]provider.Provider{"AWS::SQS::Queue": queues}}
+
+		deployFirst(t, p, `{"Resources": {
+			"Head": {"Type": "AWS::SQS::Queue"}, "Link": {"Type": "AWS::SQS::Queue", "DependsOn": "Head"},
+			"A1": {"Type": "AWS::SQS::Queue"}, "A2": {"Type": "AWS::SQS::Queue"},
+			"B": {"Type": "AWS::SQS::Queue", "DependsOn": ["A1", "A2"]}}}`, request.Options{})
+
+		if delay := queues.start("B").Sub(queues.start("Link")); delay >= slow {
+			t.Errorf("B began %s after the link, want both in one wave", delay)
+		}
+	})
+}
+
 // threeWaves are the streams of a deploy that needs a turn before each of its three levels.
 func threeWaves() []*assembly.Stack {
 	var resources []string

@@ -70,8 +70,11 @@ func (e Executor) stopped(ctx context.Context, o Invocation, end *waveEnding, in
 		keys = append(keys, end.key)
 	}
 	ctx = ahead.Read(ctx, e.Waves.Objects, keys...)
-	return slices.ContainsFunc(keys, func(key string) bool {
+	found := slices.ContainsFunc(keys, func(key string) bool {
 		_, err := e.Waves.Objects.Get(ctx, key)
 		return !runstore.IsAbsent(err)
 	})
+
+	// The wave may have begun to end during the reads, and a further operation would delay the next one.
+	return found || end.begun()
 }
