@@ -43,6 +43,8 @@ type deployment struct {
 type planned struct {
 	runID string
 	moment
+	// optional is true for the plan of a step without a level. It binds the deploy only if the step asks for an approval.
+	optional bool
 }
 
 // cloudWrite is one create, update or delete of a resource in the fake AWS.
@@ -91,7 +93,7 @@ func (w *world) noteRequest(r *racer, work durable.Work, runID string) {
 	if w.race.requested[runID] || work.Options.AssetsOnly {
 		return
 	}
-	// A step without an approval plans only to name the data at risk. That plan has no outline, and does not bind the deploy.
+	// A plan without an outline only names the data at risk, and does not bind the run.
 	if work.Command == runlog.CommandPlan && !work.Options.Outline && r.stepPlan.runID == "" {
 		return
 	}
@@ -108,10 +110,20 @@ func (w *world) noteRequest(r *racer, work durable.Work, runID string) {
 		if h, err := w.log.Header(context.Background(), plan.runID); err == nil && h.Result == runlog.ResultFailed {
 			r.planFailed = true
 		}
-		*plan = planned{runID, w.moment()}
+		*plan = planned{runID: runID, moment: w.moment(), optional: work.Options.Lenient && !work.Returning}
 		return
 	}
-	w.race.deployments[runID] = deployment{by: r, requested: w.s.time(), isRevert: work.Returning, plan: *plan}
+
+	d := deployment{by: r, requested: w.s.time(), isRevert: work.Returning, plan: *plan}
+	if plan.optional && !w.hasAskedForApproval(r) {
+		d.plan = planned{}
+	}
+	w.race.deployments[runID] = d
+}
+
+func (w *world) hasAskedForApproval(r *racer) bool {
+	_, events := w.rolloutEvents(r.id)
+	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested })
 }
 
 // noteCommand records a deploy or destroy that a user is about to start directly, and not through a rollout (a staged deploy to several

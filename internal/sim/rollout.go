@@ -170,6 +170,9 @@ func (w *world) rolloutEvents(id string) (s eventlog.Summary, events []eventlog.
 	return s, events
 }
 
+// turnRetries is how often statemachine/rollout.asl.json repeats a turn that has crashed.
+const turnRetries = 20
+
 // checkRollout checks the rollout's events. Either they show that every step succeeded, or they stop early at a single failure with a
 // known cause.
 func (w *world) checkRollout() {
@@ -197,12 +200,14 @@ func (w *world) checkRollout() {
 	// A rollout may legitimately fail because a stack changed after it began. Another tool may have changed the stack, or a user may have
 	// destroyed it after aborting a run.
 	overtaken := end == "stale" && (w.s.met[OtherTool] || w.runs > 0)
+	// The state machine gives up if every attempt of one turn meets a fault.
+	exhausted := end == "aborted" && w.s.faults.n > turnRetries
 	switch {
 	case !good || !s.Over() || s.Stage != nil || s.Step != nil || s.Service != nil:
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
 	case !slices.Equal(w.rolloutScenario.receiver.Events, reported):
 		w.violate("the receiver has every event once, in order", "it has %v of %v", w.rolloutScenario.receiver.Events, reported)
-	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || !w.hadFault()) && !w.rolloutScenario.interrupted && !overtaken:
+	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || !w.hadFault()) && !w.rolloutScenario.interrupted && !overtaken && !exhausted:
 		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
 	}
 	w.s.met["rollout ends with "+end] = true
