@@ -28,6 +28,10 @@ func TestDivisionsWithFaults(t *testing.T) {
 	playScenarios(t, 40, "two runs at once", "a rival has won")
 }
 
+func TestDivisionsAfterFailures(t *testing.T) {
+	playScenarios(t, 15)
+}
+
 func TestDivisionsWithWeakReferences(t *testing.T) {
 	playScenarios(t, 20)
 }
@@ -80,6 +84,28 @@ func withoutFaults(w *world) func() {
 		for range 4 {
 			d.deployAll()
 			d.graph.Edit()
+		}
+		d.finish()
+	}
+}
+
+// afterFailures is withoutFaults for an app whose edits first fail between a nested stack and its parent, without a rollback. The deploy
+// that follows finds a nested stack with new outputs and an old resource, which its parent still uses.
+func afterFailures(w *world) func() {
+	d := divide(w)
+	w.stopFaults()
+	return func() {
+		d.deployAll()
+		for range 3 {
+			d.graph.Edit()
+			d.write(division.Parents)
+			failing := order{command: runlog.CommandDeploy, stacks: d.app}
+			failing.options.NoRollback = true
+			d.submit(failing)
+			w.quiesce()
+			w.pause(15 * time.Minute) // The delete of a failed create's remnant may take that long, and would block the next one.
+
+			d.deployAll()
 		}
 		d.finish()
 	}

@@ -60,6 +60,8 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 		opts.scenario = withPreviews
 	case strings.HasPrefix(t.Name(), "TestDivisionsWithoutFaults"):
 		opts.scenario = withoutFaults
+	case strings.HasPrefix(t.Name(), "TestDivisionsAfterFailures"):
+		opts.scenario = afterFailures
 	case strings.HasPrefix(t.Name(), "TestDivisionsWithFaults"):
 		opts.scenario = withFaults
 	case strings.HasPrefix(t.Name(), "TestDivisionsWithWeakReferences"):

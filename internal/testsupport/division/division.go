@@ -13,6 +13,9 @@ import (
 // Failing is the logical ID of the SNS topic that tests use to make a deploy fail. The topic's display name contains "BAD".
 const Failing = "Failing"
 
+// Parents takes the place of a failing stack's name. Each topic then fails whose name contains that of a topic in a stack nested in its own.
+const Parents = "(parents)"
+
 // Division says which stack each SNS topic of a Graph goes into. It assigns a stack to each position (index) in the Graph.
 type Division struct {
 	stacks [size]string
@@ -117,7 +120,12 @@ func (d Division) Synthesize(g *Graph, failing string) App {
 		if t != nil {
 			stack := d.stacks[at]
 			name := s.join(stack, "-", fmt.Sprint("t", t.generation), t.inName)
-			text := s.join(stack, " ", fmt.Sprint(stack, "/", t.logicalID, " v", t.revision), t.inText)
+			label := fmt.Sprint(stack, "/", t.logicalID, " v", t.revision)
+			isNested := func(other int) bool { return strings.HasPrefix(d.stacks[other], stack+"~") }
+			if failing == Parents && slices.ContainsFunc(t.inName, isNested) {
+				label += "-BAD"
+			}
+			text := s.join(stack, " ", label, t.inText)
 			s.drafts[stack].Resources[t.logicalID] = topicOf(name, text)
 		}
 	}
