@@ -50,10 +50,6 @@ func (d Document) Decode(file string, body []byte, into any) error {
 	if err != nil {
 		return err
 	}
-	if decodeTyped(body, into) {
-		return nil
-	}
-
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.UseNumber()
 	if err := dec.Decode(into); err != nil {
