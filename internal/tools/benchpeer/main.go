@@ -85,7 +85,7 @@ const tolerance = 0.25
 // added latency in milliseconds, and then by command. For example, goals[100]["deploy"] is the target for a deploy with 100 ms of latency.
 var goals = map[int]map[string]float64{
 	0:   {"deploy": 1, "no change": 1, "destroy": 1},
-	100: {"deploy": 0.6, "no change": 0.3, "destroy": 0.6},
+	100: {"deploy": 0.5, "no change": 0.3, "destroy": 0.6},
 }
 
 func main() {
