@@ -163,3 +163,24 @@ func TestLogsAnnouncesALongWaitForTheFirstEvent(t *testing.T) {
 		})
 	}
 }
+
+func TestTheListOfRunsNamesAStackAfterItsDependencies(t *testing.T) {
+	var chain []testfiles.Stack
+	var earlier []string
+	for _, id := range []string{"S2", "S4", "S1", "S3"} {
+		chain = append(chain, testfiles.Stack{ID: id, Template: "named.json", DependsOn: earlier})
+		earlier = []string{id}
+	}
+
+	for name, mode := range map[string]string{"direct": directMode, "control plane": ""} {
+		t.Run(name, func(t *testing.T) {
+			withStacks(t, mode, chain, func(in hangingShop, _ *meter) {
+				listed := strings.Join(strings.Fields(in.run(ExitDone, "runs list --json").Text), "")
+
+				if !strings.Contains(listed, `["S2","S4","S1","S3"]`) {
+					t.Errorf("the stacks are in another order: %s", listed)
+				}
+			})
+		})
+	}
+}

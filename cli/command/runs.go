@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -58,6 +59,10 @@ func withNested(ctx context.Context, log runlog.Store, h runlog.Header) ([]runlo
 // runEntry builds a run's entry for a list of runs. The children argument holds the runs of the individual stacks.
 func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 	locate.SortByStartTime(children)
+	if h.Audit != nil && slices.ContainsFunc(children, isBrief) {
+		sortAsRequested(children, h.Audit.Stacks)
+	}
+
 	h.Waiting = timeline.WaitingRun(h, children).Waiting
 	e := views.NewRunEntry(h)
 	for _, c := range children {

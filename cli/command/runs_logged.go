@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -81,6 +82,17 @@ func (f *runsListFlags) fillPage(ctx context.Context, b *backend, log runlog.Sto
 // isBrief reports whether a listing with runlog.Filter.BriefChildren has left a run's header unread.
 func isBrief(h runlog.Header) bool { return h.Status == "" }
 
+// sortAsRequested sorts runs whose starts are not known by the order of the request, in which a stack follows its dependencies.
+func sortAsRequested(runs []runlog.Header, requested []runlog.AuditedStack) {
+	positions := map[addrs.StackRef]int{}
+	for i, s := range requested {
+		positions[s.StackRef] = i
+	}
+	slices.SortStableFunc(runs, func(a, b runlog.Header) int {
+		return cmp.Compare(positions[addrs.Outermost(a.Stack)], positions[addrs.Outermost(b.Stack)])
+	})
+}
+
 // newestRuns is the result of listNewestRuns.
 type newestRuns struct {
 	// runs are sorted newest first.
@@ -155,13 +167,9 @@ func withFamilies(ctx context.Context, log runlog.Store, runs, roots []runlog.He
 func (f *runsListFlags) entriesOf(b *backend, runs []runlog.Header) []views.RunEntry {
 	children := map[string][]runlog.Header{}
 	for _, h := range runs {
-		if h.Kind != runlog.KindStack {
-			continue
+		if h.Kind == runlog.KindStack {
+			children[h.Root] = append(children[h.Root], h)
 		}
-		if isBrief(h) { // It has no start, by which a row sorts its stacks.
-			h.StartedAt = h.CreatedAt
-		}
-		children[h.Root] = append(children[h.Root], h)
 	}
 
 	entries := []views.RunEntry{}
