@@ -77,7 +77,11 @@ func TestAHalfMigratedAppKeepsItsTable(t *testing.T) {
 	does("deploy --direct --exclusively "+app+"Web", 1, "can't be deployed, because CloudFormation manages them")
 	w.firstPolicy()
 	for _, stack := range []string{"Web", "Api", "Data"} {
-		u.killAfter(t, "now manages "+app+stack, "migrate", "--all", "--direct", "--yes", "--app", "app")
+		if stack == "Web" { // With --all, it would migrate together with Api.
+			does("migrate --direct "+app+stack, 0, "Done in run")
+		} else {
+			u.killAfter(t, "now manages "+app+stack, "migrate", "--all", "--direct", "--yes", "--app", "app")
+		}
 		does("deploy --all --direct", 0, "SUCCEEDED")
 		does("deploy --all", 0, "SUCCEEDED")
 		if uses := w.stackState(app + "Web").Resources["P"].Properties["Value"]; uses != first["T"] {
