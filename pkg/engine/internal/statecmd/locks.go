@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -205,16 +206,28 @@ func (r Runner) release(ctx context.Context, h runlog.Header, refs []addrs.State
 	return r.releaseLocks(ctx, h, refs)
 }
 
-// releaseLocks releases those of some locks that the run holds. Nested stacks come first, so that the next run of a stack finds them free.
-func (r Runner) releaseLocks(ctx context.Context, h runlog.Header, refs []addrs.StateAddress) error {
+// releaseOrder divides locks into groups that are released one after another. The lock of owners and those of nested stacks come first,
+// because the next run of a stack recovers an interrupted run only if it finds that stack locked.
+func releaseOrder(refs []addrs.StateAddress) (groups [][]addrs.StateAddress) {
 	byDepth := map[int][]addrs.StateAddress{}
 	for _, ref := range refs {
 		depth := strings.Count(ref.Name, "~")
+		if ref == OwnersLock {
+			depth = math.MaxInt
+		}
 		byDepth[depth] = append(byDepth[depth], ref)
 	}
 
 	for _, depth := range slices.Backward(slices.Sorted(maps.Keys(byDepth))) {
-		err := parallel.Each(byDepth[depth], func(ref addrs.StateAddress) error {
+		groups = append(groups, byDepth[depth])
+	}
+	return groups
+}
+
+// releaseLocks releases those of some locks that the run holds.
+func (r Runner) releaseLocks(ctx context.Context, h runlog.Header, refs []addrs.StateAddress) error {
+	for _, group := range releaseOrder(refs) {
+		err := parallel.Each(group, func(ref addrs.StateAddress) error {
 			held, err := r.States.Of(ref).Attach(ctx, h.Owner)
 			if err == nil {
 				err = held.Release(ctx)

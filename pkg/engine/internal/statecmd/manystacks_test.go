@@ -84,10 +84,10 @@ func newDistantWorld(t *testing.T, queues provider.Provider) *world {
 	w.engine.Providers = &provider.Registry{Fallback: queues}
 	w.engine.Objects = ahead.Store{Store: w.engine.Objects}
 	w.engine.States.Objects = w.engine.Objects
-	w.before = func(_ intercept.Call, do func() error) error {
+	w.intercept(func(_ intercept.Call, do func() error) error {
 		time.Sleep(roundTrip)
 		return do()
-	}
+	})
 	return w
 }
 
@@ -203,12 +203,12 @@ func TestATaskWaitsForALockWithoutTheLaterOnesWhereverItCrashes(t *testing.T) {
 			return held
 		})
 		crash := &testworld.Crash{After: n}
-		w.before = func(c intercept.Call, do func() error) error {
+		w.intercept(func(c intercept.Call, do func() error) error {
 			if c.Writes && c.Of == rivalsStore.LockKey(names[0], region) {
 				rival()
 			}
 			return crash.Intercept(c, do)
-		}
+		})
 		_, _ = w.plan(run.ActionOpen, id) // It may crash.
 		w.heal()
 		held := rival()
@@ -242,12 +242,12 @@ func TestAWaitingTaskDoesNotTouchTheLaterLocks(t *testing.T) {
 	_, err := w.engine.States.Acquire(t.Context(), names[1], region, "rival", "deploy")
 	w.must(err)
 
-	w.before = func(c intercept.Call, do func() error) error {
+	w.intercept(func(c intercept.Call, do func() error) error {
 		if c.Writes && c.Of == w.engine.States.LockKey(names[2], region) {
 			t.Errorf("the task has made a %s of %s", c.Name, c.Of)
 		}
 		return do()
-	}
+	})
 	w.must(w.carry(w.submitAll(tasks.DriftAccept, names)))
 }
 

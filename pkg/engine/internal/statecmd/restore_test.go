@@ -368,7 +368,7 @@ func TestAnInterruptedRestoreIsFinished(t *testing.T) {
 			w := newVersionedWorld(t)
 			w.put([]byte("{"))
 			id := w.start(tasks.StateRestore, tasks.RestoreInput{Stack: "App", Version: "v1"}, false)
-			w.before = func(c intercept.Call, do func() error) error {
+			w.intercept(func(c intercept.Call, do func() error) error {
 				if c.Name != "put" || c.Of != key {
 					return do()
 				}
@@ -376,7 +376,7 @@ func TestAnInterruptedRestoreIsFinished(t *testing.T) {
 					w.must(do())
 				}
 				return context.DeadlineExceeded
-			}
+			})
 			if w.carry(id) == nil {
 				t.Fatalf("%s was not written", key)
 			}

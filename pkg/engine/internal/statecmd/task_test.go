@@ -32,8 +32,8 @@ type world struct {
 	provider.Provider
 	objects *memory.Objects
 	engine  *run.Engine
-	// before sees every call of a store, and makes it.
-	before func(c intercept.Call, do func() error) error
+	// before sees every call of a store, and makes it. A prefetch may call it after its turn has ended.
+	before atomic.Pointer[func(c intercept.Call, do func() error) error]
 	// alive: the executions of all runs go on.
 	alive bool
 
@@ -51,7 +51,7 @@ func newWorld(t *testing.T) *world {
 	base := testworld.New(t)
 	w := &world{T: t, objects: base.Objects, delays: map[string]any{}, updates: map[string]bool{}}
 	w.heal()
-	base.Intercept = func(c intercept.Call, do func() error) error { return w.before(c, do) }
+	base.Intercept = func(c intercept.Call, do func() error) error { return (*w.before.Load())(c, do) }
 	w.engine = base.Connect(&run.Engine{Clock: clk, Executions: w, Providers: &provider.Registry{Fallback: w}})
 	w.engine.States.Clock = clock.Scaled{}
 	for _, name := range family {
@@ -69,7 +69,9 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-func (w *world) heal() { w.before = func(_ intercept.Call, do func() error) error { return do() } }
+func (w *world) intercept(f func(c intercept.Call, do func() error) error) { w.before.Store(&f) }
+
+func (w *world) heal() { w.intercept(func(_ intercept.Call, do func() error) error { return do() }) }
 
 func (w *world) must(err error) {
 	w.Helper()
@@ -171,19 +173,19 @@ func (w *world) tidy(when string) {
 // dieAfter lets some writes through, loses the answer of the last, and fails every call from then on.
 func (w *world) dieAfter(writes int) (died *bool) {
 	crash := &testworld.Crash{After: writes}
-	w.before = crash.Intercept
+	w.intercept(crash.Intercept)
 	return &crash.Dead
 }
 
 // beforeWrite calls f before the nth write from now on.
 func (w *world) beforeWrite(n int, f func()) {
 	var writes atomic.Int64
-	w.before = func(c intercept.Call, do func() error) error {
+	w.intercept(func(c intercept.Call, do func() error) error {
 		if c.Writes && writes.Add(1) == int64(n) {
 			f()
 		}
 		return do()
-	}
+	})
 }
 
 func TestKilledAtAnyWriteAllStatesChangeOrNone(t *testing.T) {
