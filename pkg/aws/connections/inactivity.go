@@ -43,7 +43,7 @@ func (c *client) Do(r *http.Request) (*http.Response, error) {
 	}
 
 	w := &watchdog{limit: Inactivity}
-	if isInvocation(r) {
+	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/invocations") {
 		w.limit += invocationTime
 	}
 	w.ctx, w.cancel = context.WithCancelCause(r.Context())
@@ -67,11 +67,6 @@ func (c *client) Do(r *http.Request) (*http.Response, error) {
 	}
 	response.Body = download{ReadCloser: response.Body, watchdog: w}
 	return response, nil
-}
-
-// isInvocation reports whether a request invokes a Lambda function.
-func isInvocation(r *http.Request) bool {
-	return r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/invocations")
 }
 
 // watchdog cancels one request when its timer fires.

@@ -52,13 +52,6 @@ func newSpares(dialer *http.Transport, next http.RoundTripper) *Spares {
 	// With the SDK's limit, net/http panics when a connection from NewClientConn closes, because it has not counted that connection.
 	dialer.MaxConnsPerHost = 0
 
-	// Only the ordinary pool repeats the requests that a server has not begun when it retires an HTTP/2 connection.
-	dialer.Protocols = new(http.Protocols)
-	dialer.Protocols.SetHTTP1(true)
-	if dialer.TLSClientConfig != nil {
-		dialer.TLSClientConfig.NextProtos = nil
-	}
-
 	return &Spares{dialer: dialer, next: next, byOrigin: map[origin][]*spare{}}
 }
 
@@ -106,9 +99,16 @@ func (s *Spares) keep(to origin, c *spare) {
 	defer cancel()
 	conn, err := s.dialer.NewClientConn(ctx, to.scheme, to.address)
 
+	// A server with HTTP/2 is left to the ordinary pool. Only that repeats the requests which the server has not begun when it retires a
+	// connection.
+	multiplexes := err == nil && conn.Available() > 1
+	if multiplexes {
+		_ = conn.Close() // It has had no request.
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err != nil {
+	if err != nil || multiplexes {
 		s.remove(to, c)
 		return
 	}
@@ -153,8 +153,7 @@ func (s *Spares) reserve(to origin) *http.ClientConn {
 
 // RoundTrip implements http.RoundTripper. Like the ordinary pool, it repeats a read whose connection turns out to be closed.
 func (s *Spares) RoundTrip(r *http.Request) (*http.Response, error) {
-	// A request that is already cancelled must not be sent, and an invocation needs the pings of HTTP/2 to notice a dead connection.
-	if r.Context().Err() != nil || isInvocation(r) {
+	if r.Context().Err() != nil { // A request that is already cancelled must not be sent.
 		return s.next.RoundTrip(r)
 	}
 	conn := s.reserve(originOf(r.URL))

@@ -154,35 +154,53 @@ func TestOnlyAReadIsRepeatedWhenASpareConnectionBreaks(t *testing.T) {
 	}
 }
 
-func TestASpareConnectionUsesTLSWithHTTP1(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		server := httptest.NewTestServer(t, http.NotFoundHandler())
-		server.EnableHTTP2 = true
-		fake := server.Client().Transport.(*http.Transport)
-		client := connections.Shared(awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
-			t.Proxy = nil
-			t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-				conn, err := fake.DialTLSContext(ctx, network, address)
-				return conn.(*tls.Conn).NetConn(), err
-			}
-			t.TLSClientConfig = fake.TLSClientConfig.Clone()
-		}))
-		connections.SparesOf(client).Open(&url.URL{Scheme: "https", Host: "example.com"}, 1)
-		synctest.Wait()
+// requestOverTLS opens a spare connection and sends a request. It returns the request's protocol and the number of all connections.
+func requestOverTLS(t *testing.T, hasHTTP2 bool) (protocol string, opened int32) {
+	server := httptest.NewTestServer(t, http.NotFoundHandler())
+	server.EnableHTTP2 = hasHTTP2
+	fake := server.Client().Transport.(*http.Transport)
+	var dials atomic.Int32
+	client := connections.Shared(awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
+		t.Proxy = nil
+		t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			dials.Add(1)
+			conn, err := fake.DialTLSContext(ctx, network, address)
+			return conn.(*tls.Conn).NetConn(), err
+		}
+		t.TLSClientConfig = fake.TLSClientConfig.Clone()
+	}))
+	connections.SparesOf(client).Open(&url.URL{Scheme: "https", Host: "example.com"}, 1)
+	synctest.Wait()
 
-		for path, want := range map[string]string{"/": "HTTP/1.1", "/2015-03-31/functions/f/invocations": "HTTP/2.0"} {
-			r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://example.com"+path, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			response, err := client.Do(r)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_ = response.Body.Close()
-			if response.Proto != want {
-				t.Errorf("a request for %s has used %s, want %s", path, response.Proto, want)
-			}
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://example.com/", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	response, err := client.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = response.Body.Close()
+	return response.Proto, dials.Load()
+}
+
+func TestASpareConnectionUsesTLS(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if _, opened := requestOverTLS(t, false); opened != 1 {
+			t.Errorf("%d connections were opened, want only the spare one", opened)
+		}
+	})
+}
+
+func TestAServerWithHTTP2IsLeftToTheOrdinaryPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		protocol, opened := requestOverTLS(t, true)
+
+		if protocol != "HTTP/2.0" {
+			t.Errorf("the request has used %s, want HTTP/2.0", protocol)
+		}
+		if opened != 2 {
+			t.Errorf("%d connections were opened, want the spare one and another", opened)
 		}
 	})
 }
