@@ -167,9 +167,13 @@ func withFamilies(ctx context.Context, log runlog.Store, runs, roots []runlog.He
 func (f *runsListFlags) entriesOf(b *backend, runs []runlog.Header) []views.RunEntry {
 	children := map[string][]runlog.Header{}
 	for _, h := range runs {
-		if h.Kind == runlog.KindStack {
-			children[h.Root] = append(children[h.Root], h)
+		if h.Kind != runlog.KindStack {
+			continue
 		}
+		if isBrief(h) { // It has no start, by which a row sorts the stacks that its audit record lacks.
+			h.StartedAt = h.CreatedAt
+		}
+		children[h.Root] = append(children[h.Root], h)
 	}
 
 	entries := []views.RunEntry{}
