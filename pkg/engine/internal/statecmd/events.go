@@ -212,7 +212,14 @@ func (s *Session) closeStackRun(ctx context.Context, child stackRun, h runlog.He
 		s.runner.Events.Export(ctx, h, runstore.TerminalEvent(h))
 	}
 
-	if _, err := s.Planner.Runs.UpdateHeader(ctx, h); err != nil {
+	_, err := s.Planner.Runs.UpdateHeader(ctx, h)
+	if errors.Is(err, runlog.ErrConflict) {
+		// A recovery and the turn that it replaces can close the run at once. Both take the result from the task file.
+		if stored, readErr := s.Planner.Runs.UncachedHeader(ctx, h.RunID); readErr == nil && stored.Status == runlog.StatusClosed {
+			return nil
+		}
+	}
+	if err != nil {
 		return fmt.Errorf("closing run %s: %w", h.RunID, err)
 	}
 	return nil

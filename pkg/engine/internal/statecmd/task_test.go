@@ -268,6 +268,24 @@ func TestATurnThatContinuesAfterItsRunWasRecoveredChangesNothing(t *testing.T) {
 	}
 }
 
+func TestATaskEndsIfAnotherProcessHasJustClosedItsStacksRuns(t *testing.T) {
+	w := newWorld(t)
+	id := w.submit(tasks.DriftAccept, request.Task{}, 0)
+	w.intercept(func(c intercept.Call, do func() error) error {
+		if h, ok := c.Entry.(runlog.Header); ok && h.RunID != id && h.Status == runlog.StatusClosed {
+			_ = do() // The other process wins, so the write below is a conflict.
+		}
+		return do()
+	})
+
+	w.must(w.carry(id))
+
+	if got := w.header(id).Result; got != runlog.ResultSucceeded {
+		t.Errorf("the result is %q", got)
+	}
+	w.tidy("at the end")
+}
+
 func TestTheLockOfAnotherProcessIsRespected(t *testing.T) {
 	w := newWorld(t)
 	held, err := w.engine.States.Acquire(t.Context(), "Web~Kid", region, "cdkd", "deploy")
