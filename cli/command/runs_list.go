@@ -183,12 +183,12 @@ func findRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []addrs.
 	return loggedRuns(ctx, b, f, stacks)
 }
 
-// recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least locate.ListedRuns of them. Without a
-// limit, it reads all runs since the beginning of the search.
-func recentRuns(ctx context.Context, log runlog.Store, stack addrs.StackRef, f *runsListFlags, now time.Time) ([]runlog.Header, error) {
-	filter := runlog.Filter{Stack: stack, Limit: max(locate.ListedRuns, f.Limit)}
+// recentRuns returns the newest runs of all stacks, newest first. It reads at least locate.ListedRuns of them. Without a limit, it reads
+// all runs since the beginning of the search.
+func recentRuns(ctx context.Context, log runlog.Store, f *runsListFlags, now time.Time) ([]runlog.Header, error) {
+	filter := runlog.Filter{Limit: max(locate.ListedRuns, f.Limit)}
 	if f.Limit == 0 {
-		filter = runlog.Filter{Stack: stack, Since: f.audit.beginning(now)}
+		filter = runlog.Filter{Since: f.audit.beginning(now)}
 	}
 	all, err := log.ListRuns(ctx, filter)
 	if err != nil {

@@ -17,7 +17,7 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []ad
 	// The log can't filter by an outermost stack, and the resource may be in a nested one.
 	history := runchanges.NewHistory(b.plane)
 	b.findDirectRuns(ctx, history, orAllStacks(nil))
-	all, err := recentRuns(ctx, history, addrs.StackRef{}, f, b.Clock.Now())
+	all, err := recentRuns(ctx, history, f, b.Clock.Now())
 	if err != nil {
 		return nil, "", err
 	}

@@ -11,14 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 )
 
-// CheckMigration compares a CloudFormation stack with what a migration would make of it. It starts no run and only reads from AWS. The
-// engine needs CloudFormation, and stores that are empty and temporary.
-func CheckMigration(ctx context.Context, e *Engine, stack request.Stack) tasks.CheckedStack {
-	checked, _ := e.checkMigration(ctx, stack)
-	return checked
-}
-
-// CheckMigrations is CheckMigration for several stacks, which it checks concurrently. It calls begin, also concurrently, before each check.
+// CheckMigrations compares CloudFormation stacks with what a migration would make of them. It starts no run and only reads from AWS. The
+// engine needs CloudFormation, and stores that are empty and temporary. It calls begin before each check, and the checks run concurrently.
 func CheckMigrations(ctx context.Context, e *Engine, stacks []request.Stack, begin func(stack string)) []tasks.CheckedStack {
 	checked := make([]tasks.CheckedStack, len(stacks))
 	conclusive := make([]bool, len(stacks))

@@ -253,7 +253,7 @@ func TestTheCheckListsWhatTheMoveOfAssetsWillDo(t *testing.T) {
 	}
 	w.cfn.Add("App", []byte(text), physical)
 	listed := func(s request.Stack) string {
-		for _, f := range run.CheckMigration(t.Context(), w.engine, s).Findings {
+		for _, f := range w.checkMigration(s).Findings {
 			if _, effects, found := strings.Cut(f.Summary, "the move will "); found && f.Kind == tasks.FoundBehavior {
 				return effects
 			}

@@ -50,10 +50,14 @@ func (w *world) addStack(name string, template object, live map[string]object) *
 	return w.cfn.Add(name, w.encode(template), physicalIDs)
 }
 
+func (w *world) checkMigration(stack request.Stack) tasks.CheckedStack {
+	return run.CheckMigrations(w.Context(), w.engine, []request.Stack{stack}, func(string) {})[0]
+}
+
 // checked runs the check of App, and compares its verdict. Each of the texts must be in a finding.
 func (w *world) checked(verdict string, texts ...string) {
 	w.Helper()
-	got := run.CheckMigration(w.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
+	got := w.checkMigration(request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
 	findings := string(w.encode(got.Findings))
 	if got.Verdict != verdict || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(findings, text) }) {
 		w.Errorf("the verdict is %s with %s, want %s with %q", got.Verdict, findings, verdict, texts)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -77,7 +76,7 @@ func TestTheCheckAcceptsRecordedResources(t *testing.T) {
 		w.engine.Providers = &provider.Registry{Fallback: r}
 		w.engine.Lookups.Inventory = r
 		w.cfn.Add("App", w.encode(map[string]any{"Resources": map[string]any{"X": map[string]any{"Type": r.Type, "Properties": r.Declared}}}), ids{"X": r.PhysicalID})
-		got := run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: "us-east-1", Name: "App"}})
+		got := w.checkMigration(request.Stack{StackRef: addrs.StackRef{Account: account, Region: "us-east-1", Name: "App"}})
 		counts[got.Verdict]++
 		counts["all"]++
 		for _, f := range got.Findings {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -39,7 +38,7 @@ func TestACheckAndAMigrationHaveTheSameFindings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			c.change(w, w.inCloudFormation())
-			got := run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
+			got := w.checkMigration(request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
 			var kinds []string
 			for _, f := range got.Findings {
 				kinds = append(kinds, f.Kind)

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -199,7 +198,7 @@ func TestAMigrationListsWhatAnExportRefuses(t *testing.T) {
 			w.engine.Providers = &provider.Registry{Fallback: w.cloud, Custom: w.cloud}
 			w.cfn.Add("App", w.encode(resources(c.resources)), deployed)
 			w.cloud.Live = live
-			got := run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
+			got := w.checkMigration(request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
 			listed := slices.DeleteFunc(got.Findings, func(f tasks.CheckFinding) bool { return !strings.Contains(f.Summary, "export back") })
 			switch {
 			case c.reason == "" && len(listed) == 0:

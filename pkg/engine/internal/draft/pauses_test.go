@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -41,7 +40,7 @@ func TestThePausesOfAThrottledCheck(t *testing.T) {
 	reads := &throttledReads{Provider: w.cloud, clock: w.clock}
 	w.engine.Providers = &provider.Registry{Fallback: reads}
 
-	run.CheckMigration(t.Context(), w.engine, request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
+	w.checkMigration(request.Stack{StackRef: addrs.StackRef{Account: account, Region: region, Name: "App"}})
 
 	if got, want := fmt.Sprint(reads.pauses()), "[1s 2s 3s 4s 5s]"; got != want {
 		t.Errorf("the pauses are %s, want %s", got, want)

@@ -332,8 +332,7 @@ func (w *entryWriter) describe() (list []tasks.NewEntry) {
 		}
 	}
 	for i := range list {
-		slices.Sort(list[i].Stacks)
-		list[i].Stacks = slices.Compact(list[i].Stacks)
+		list[i].Stacks = collections.SortUnique(list[i].Stacks)
 	}
 	sources := w.sourceFinder()
 	found := collections.Set(w.moves)
