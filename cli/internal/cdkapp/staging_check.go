@@ -115,14 +115,18 @@ func (c *assetCheck) judge(ctx context.Context, asm *assembly.Assembly) (*doubt,
 
 	var found *doubt
 	for _, path := range slices.DeleteFunc(c.staging.Added(), func(path string) bool { return c.judged[path] }) {
-		expectsDefaultHash := c.isCopiedDirectory(asm, path) && !mayBeHandlerOfCDK(path)
-		if !expectsDefaultHash && written() == "" {
+		use := useOf(asm, path)
+		if !c.expectsDefaultHash(use, path) && written() == "" {
 			c.judged[path] = true
 			continue
 		}
 
+		extra, err := extraHashOf(use)
+		if err != nil {
+			return nil, err
+		}
 		content, err := outdir.ReadFingerprint(path)
-		if err == nil && (content.Matches(filepath.Base(path), c.salt) || earlier[content]) {
+		if err == nil && (content.Matches(filepath.Base(path), extra+c.salt) || earlier[content]) {
 			c.judged[path] = true
 			continue
 		}
@@ -149,15 +153,19 @@ func useOf(asm *assembly.Assembly, path string) *assembly.Asset {
 	return nil
 }
 
-// isCopiedDirectory reports whether a staged path is a file asset that the CDK has copied from a directory. The directory of a bundle is
-// writable for everybody, unless a command such as "cp -a" has given it the mode and the time of its source.
-func (c *assetCheck) isCopiedDirectory(asm *assembly.Assembly, path string) bool {
-	use := useOf(asm, path)
+// expectsDefaultHash reports whether a staged path is a directory that the CDK has copied from the app's own sources. use may be nil. The
+// directory of a bundle is writable for everybody, unless a command such as "cp -a" has given it the mode and the time of its source.
+func (c *assetCheck) expectsDefaultHash(use *assembly.Asset, path string) bool {
 	info, err := os.Stat(path)
-	if use == nil || use.Kind != assembly.AssetFile || err != nil || !info.IsDir() {
+	if use == nil || err != nil || !info.IsDir() {
 		return false
 	}
-	return info.Mode().Perm() != fs.ModePerm && info.ModTime().After(c.start.Add(-timeResolution))
+	if use.Kind == assembly.AssetImage {
+		return true
+	}
+
+	isCopy := info.Mode().Perm() != fs.ModePerm && info.ModTime().After(c.start.Add(-timeResolution))
+	return isCopy && !mayBeHandlerOfCDK(path)
 }
 
 // mayBeHandlerOfCDK reports whether a directory looks like the code of one of the CDK's own custom resources. Those have custom hashes that

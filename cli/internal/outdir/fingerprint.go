@@ -45,12 +45,12 @@ func ReadFingerprint(root string) (Fingerprint, error) {
 	return Fingerprint(fields.String()), err
 }
 
-// Matches reports whether an asset's name has the hash that the CDK computes for this content and the app's salt. That proves that the
-// asset is intact. An image, an asset with a custom hash, and a bundle with the hash of its source never match.
-func (f Fingerprint) Matches(name, salt string) bool {
+// Matches reports whether an asset's name has the hash that the CDK computes for this content and an extra text, such as the app's salt.
+// That proves that the asset is intact. An asset with a custom hash and a bundle with the hash of its source never match.
+func (f Fingerprint) Matches(name, extra string) bool {
 	for _, follow := range []string{"external", "never", "always", "internal-only"} {
 		for _, ignore := range []string{"", hashField("options.ignoreMode", "git"), hashField("options.ignoreMode", "docker")} {
-			sum := sha256.Sum256([]byte(hashField("options.extra", salt) + hashField("options.follow", follow) + ignore + string(f)))
+			sum := sha256.Sum256([]byte(hashField("options.extra", extra) + hashField("options.follow", follow) + ignore + string(f)))
 			if strings.HasPrefix(name, "asset."+hex.EncodeToString(sum[:])) {
 				return true
 			}
