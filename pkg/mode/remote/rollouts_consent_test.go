@@ -108,6 +108,22 @@ func TestAStepAsksAboutALossThatAnOlderRolloutHasCaused(t *testing.T) {
 	s.advanceTo(asksAboutIt, 1)
 }
 
+func TestAStepThatHasAskedAboutALossIsBoundToItsPlan(t *testing.T) {
+	s := stagingWith(t, annDeploys+"},"+bossApproves, appWith(jobsQueue), toStaging)
+	s.must(s.beginApp(appWith(jobsQueue, `"Alerts": {"Type": "AWS::SNS::Topic"}`), approval, toStaging))
+	s.advanceTo("WAITING", 1)
+	older := *s
+	s.must(s.beginApp(appWith(), toStaging))
+	s.advanceTo(asksAboutIt, 1)
+	older.decide(spec.Approve)
+	older.advanceTo("SUCCEEDED", 1)
+
+	s.decide(spec.Approve)
+
+	s.advanceTo("after the plan for the approval was made", 1)
+	s.wantJobs(true)
+}
+
 // waitingToPrune returns a rollout whose step was approved, and that waits for another approval before it prunes a stack with a queue.
 func waitingToPrune(t *testing.T) *staging {
 	const prunes = `{"type": "com.slipway.steps.deploy", "environment": "staging", "options": {"group": "shop", "prune": true}}`
