@@ -37,7 +37,7 @@ func (p Policy) judgedAs(a Ask) Ask {
 // to them. Only the plan shows which moves are due, so the engine enforces the decisions. A preview needs none, because it moves resources
 // only among its own stacks.
 func (a *uploadAdmission) admitMoves(req *request.Request) {
-	if !req.Moves.HasEntries() || req.Options.Group.Preview {
+	if !req.Moves.MayBeDue() || req.Options.Group.Preview {
 		return
 	}
 	req.Moves.Rights = map[string]request.MoveRights{}

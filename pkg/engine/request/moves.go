@@ -30,7 +30,7 @@ type Moves struct {
 	Rights map[string]MoveRights `json:"rights,omitempty"`
 	// Policies are the plan policies of the control plane, if a stack has MoveRights.Within.
 	Policies []plan.Policy `json:"policies,omitempty"`
-	// Prepared lists the moves that a rollout applies before it deploys. Only the plan for its approvers has them.
+	// Prepared lists the moves that a rollout has chosen. A plan shows them, and a deploy applies them.
 	Prepared []tasks.Move `json:"prepared,omitempty"`
 	// Sources are the stacks outside the request from which a due move takes a resource. The deployment finds them.
 	Sources []Stack `json:"-"`
@@ -49,6 +49,9 @@ type MoveRights struct {
 
 // HasEntries reports whether the app has a file of moves.
 func (m Moves) HasEntries() bool { return len(m.Entries)+len(m.Links) > 0 }
+
+// MayBeDue reports whether a deploy with this request may have to move resources.
+func (m Moves) MayBeDue() bool { return m.HasEntries() || len(m.Prepared) > 0 }
 
 // Resolve returns the rules of the app's file of moves.
 func (m Moves) Resolve() *moves.Resolution { return moves.Resolve(m.Entries, m.App, m.Departed) }

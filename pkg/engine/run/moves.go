@@ -63,11 +63,14 @@ type dueMoves struct {
 }
 
 func mayMove(req request.Request) bool {
-	return req.Command == runlog.CommandDeploy && req.Moves.HasEntries()
+	return req.Command == runlog.CommandDeploy && req.Moves.MayBeDue()
 }
 
 // refactorOf returns the request of a deployment's refactor.
 func refactorOf(req request.Request, f movesFile) request.Request {
+	if req.Command == runlog.CommandDeploy {
+		req.Moves.Prepared = nil // They would turn off the check for unfinished operations.
+	}
 	req.Command = tasks.Refactor
 	req.Of = ""
 	req.Stacks = f.Stacks
@@ -78,7 +81,7 @@ func refactorOf(req request.Request, f movesFile) request.Request {
 
 // draftMoves is step 1. It makes the planner start from the moved state, and adds to the request what the moves need and change.
 func (e deploymentRun) draftMoves(ctx context.Context, h runlog.Header, req *request.Request, planning *planner.Planner) (dueMoves, error) {
-	if !req.Moves.HasEntries() && len(req.Moves.Prepared) == 0 {
+	if !req.Moves.MayBeDue() {
 		return dueMoves{}, nil
 	}
 	due, err := e.draft(planning.Reads.In(ctx), h, req, planning)

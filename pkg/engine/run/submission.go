@@ -2,6 +2,7 @@ package run
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -20,6 +21,8 @@ type Submission struct {
 	Unreviewed bool
 	// Consented has the losses that a person has agreed to, at a terminal, in an approval or by a saved plan. planrisk.ConsentTo returns it.
 	Consented []plan.Consent
+	// PreparedMoves becomes request.Moves.Prepared. Only a rollout sets it.
+	PreparedMoves []tasks.Move
 	// SourceURL is the address of the pull request or job that requests the run, where it is known.
 	SourceURL string
 	// Commit is the git commit of the app, where it is known.

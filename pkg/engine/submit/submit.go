@@ -190,6 +190,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	req.ShowPlan = sub.ShowPlan && sub.Command == runlog.CommandDeploy && sub.PlanRun == ""
 	req.Unreviewed = sub.Command == runlog.CommandDeploy && (sub.Unreviewed || sub.PlanRun == "")
 	req.Consented = sub.Consented
+	req.Moves.Prepared = sub.PreparedMoves
 	req.Watch = sub.Watch
 	// Only a plan run may be lenient. In any other run, a caller could use it to turn guards and policies into warnings.
 	req.Options.Lenient = sub.Options.Lenient && sub.Command == runlog.CommandPlan

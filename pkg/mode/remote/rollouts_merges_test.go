@@ -111,9 +111,19 @@ type launch struct{ Execution, RunID string }
 // merge rolls out an app whose topic has the given display name, until the rollout waits or ends.
 func (p *pipeline) merge(value string, steps ...string) *merge {
 	p.Helper()
+	return p.mergeTemplate(topicTemplate("Topic", value), steps...)
+}
+
+func topicTemplate(logicalID, displayName string) string {
+	return `{"Resources":{"` + logicalID + `":{"Type":"AWS::SNS::Topic","Properties":{"DisplayName":"` + displayName + `"}}}}`
+}
+
+// mergeTemplate is like merge, for any template.
+func (p *pipeline) mergeTemplate(template string, steps ...string) *merge {
+	p.Helper()
 	asm := p.synthesized(map[string]string{
 		"manifest.json":     testfiles.Manifest(testfiles.Stack{ID: "web", Name: "web-app", Template: "web.template.json"}),
-		"web.template.json": `{"Resources":{"Topic":{"Type":"AWS::SNS::Topic","Properties":{"DisplayName":"` + value + `"}}}}`,
+		"web.template.json": template,
 	})
 	p.nextRollout(func(o *spec.Order) {
 		var list any

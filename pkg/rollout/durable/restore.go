@@ -154,8 +154,7 @@ func (t *turn) pendingMoves(ctx context.Context, w Work) ([]versions.Move, error
 }
 
 // specsOf returns a restore.Spec for each stack in a job. A spec lists the resources of earlier versions that the deploy must bring back.
-// If the job is a plan for approvers, it also returns the resource moves that are still to be done, so that the plan shows the stacks as
-// they will be after the moves.
+// It also returns the resource moves that are still to be done, if the job is a plan for approvers or a deploy that applies them itself.
 func (t *turn) specsOf(ctx context.Context, j job) (map[addrs.StackRef]*restore.Spec, []tasks.Move, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
 		return nil, nil, nil
@@ -165,7 +164,7 @@ func (t *turn) specsOf(ctx context.Context, j job) (map[addrs.StackRef]*restore.
 		return specs, nil, err
 	}
 	r, err := t.restoration(ctx, j.work)
-	if err != nil || !j.preview {
+	if err != nil || (!j.preview && !t.appliesMoves(j, r)) {
 		return r.Specs, nil, err
 	}
 	return r.Specs, movesOf(r), nil

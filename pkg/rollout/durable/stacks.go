@@ -120,15 +120,15 @@ func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 
 // submit submits the run for a job. The last argument holds the current state of each stack in the job.
 func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observed) (runlog.Header, error) {
-	req, err := t.request(ctx, j.work, p.Run)
-	if err != nil {
-		return runlog.Header{}, err
-	}
 	specs, prepared, err := t.specsOf(ctx, j)
 	if err != nil {
 		return runlog.Header{}, err
 	}
-	req.Moves.Prepared = prepared
+	j.work.PreparedMoves = prepared
+	req, err := t.request(ctx, j.work, p.Run)
+	if err != nil {
+		return runlog.Header{}, err
+	}
 	if req.Consented, err = t.consentOf(ctx, j); err != nil {
 		return runlog.Header{}, err
 	}

@@ -75,8 +75,8 @@ func (r *refactoring) isUncreated(p location) bool {
 	return d != nil && d.Template != nil && d.Wanted[p.id] == nil
 }
 
-// requireIdle refuses to change a stack on whose state an unfinished operation relies. A rollout rolls a stack back before it moves
-// anything, so the plan for its approvers does not check that.
+// requireIdle refuses to change a stack on whose state an unfinished operation relies. The plan for a rollout's approvers leaves that
+// check to the run that moves the resources.
 func (r *refactoring) requireIdle(ctx context.Context, st *statecmd.Stack) error {
 	if !st.Working.Changed || len(r.session.Request.Moves.Prepared) > 0 {
 		return nil
