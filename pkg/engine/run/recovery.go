@@ -28,7 +28,7 @@ func (e *Engine) Settle(ctx context.Context, runID string) (Settled, error) {
 
 // recoverWithCause is Settle with the error that the run's execution has caught, which may be nil.
 func (e *Engine) recoverWithCause(ctx context.Context, runID string, caught *Refusal) (Settled, error) {
-	_ = e.memory().AwaitSave(ctx, runID) // The recovery saves the state itself.
+	e.memory().EndSave(ctx, e.Clock, runID) // The recovery saves the state itself.
 
 	h, err := e.runs().Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) {

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -98,14 +100,53 @@ func (m *Memory) AwaitSave(ctx context.Context, runID string) error {
 		return ctx.Err()
 	}
 
+	m.forgetSave(runID, save, save.err != nil)
+	return save.err
+}
+
+// A recovery waits this long for a background save, and checks it at this interval.
+const (
+	savePatience     = 10 * time.Second
+	savePollInterval = 50 * time.Millisecond
+)
+
+// EndSave gives the background save of an interrupted run some time to finish, and then forgets it. A recovery must not depend on the run
+// that it replaces. A save that finishes later is like any late write of a fenced run.
+func (m *Memory) EndSave(ctx context.Context, clk clock.Clock, runID string) {
+	m.mu.Lock()
+	save := m.saves[runID]
+	m.mu.Unlock()
+	if save == nil {
+		return
+	}
+
+	for waited := time.Duration(0); !save.hasEnded() && waited < savePatience; waited += savePollInterval {
+		if clk.Sleep(ctx, savePollInterval) != nil {
+			break
+		}
+	}
+	m.forgetSave(runID, save, !save.hasEnded() || save.err != nil)
+}
+
+func (s *backgroundSave) hasEnded() bool {
+	select {
+	case <-s.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// forgetSave removes a save from m. Unless that has succeeded, it also removes the run's working state, which the save may have changed.
+func (m *Memory) forgetSave(runID string, save *backgroundSave, failed bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.saves[runID] != save { // A duplicate invocation has been here.
-		return save.err
+		return
 	}
+
 	delete(m.saves, runID)
-	if save.err != nil {
+	if failed {
 		m.runs = slices.DeleteFunc(m.runs, func(p *cachedTurn) bool { return p.runID == runID })
 	}
-	return save.err
 }

@@ -3,7 +3,9 @@ package scheduler
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -24,4 +26,20 @@ func TestPendingResultsCountAsSavedOnlyOnceTheHeaderHasTheBackgroundSave(t *test
 			t.Errorf("%s: the state has the results %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+func TestARecoveryDoesNotDependOnASaveThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := Memory{runs: []*cachedTurn{{runID: "run"}}}
+		m.StartSave(&Turn{postponed: func(runlog.Header) error { return nil }}, runlog.Header{RunID: "run"}, func(func()) {})
+
+		m.EndSave(t.Context(), clock.Real{}, "run")
+
+		if len(m.runs) > 0 {
+			t.Error("the recovery shares its working state with the save")
+		}
+		if err := m.AwaitSave(t.Context(), "run"); err != nil {
+			t.Errorf("a later step gets %v", err)
+		}
+	})
 }
