@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -38,5 +39,26 @@ func TestADeferredCleanupDoesNotOverwriteADeployThatCameBetween(t *testing.T) {
 		if refused := h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState; refused != hotfix || !hotfix && h.Failure != nil {
 			t.Errorf("with a hotfix: %t; the failure is %+v", hotfix, h.Failure)
 		}
+	}
+}
+
+func TestTheCleanupOfAPlainDeployDoesNotOverwriteANewerDeploy(t *testing.T) {
+	w := imported(t)
+	older := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{
+		{name: "Producer", template: resources(object{"P": topic(object{"DisplayName": "older"})})},
+		{name: "Consumer", template: resources(object{"C": queue(object{})}), dependsOn: []string{"Producer"}},
+	}})
+	for w.children(older.runID)["Producer"].Status != runlog.StatusClosed && w.stepAll() {
+	}
+	w.succeeded(w.finishOnly(w.submit(order{stack: "Producer", template: producer(true)})))
+	newer := must(w.states.ETag(w.Context(), "Producer", region))(w)
+
+	h := w.finish(older)
+
+	if !h.Failure.HasCode(codes.UnexpectedState) {
+		t.Errorf("the failure is %+v", h.Failure)
+	}
+	if must(w.states.ETag(w.Context(), "Producer", region))(w) != newer {
+		t.Error("the cleanup has changed the state of the newer deploy")
 	}
 }

@@ -127,21 +127,38 @@ func beyondShown(req request.Request, p *Stack, views runstore.PlanViews) diag.D
 	return changedSince(req, s)
 }
 
-// checkStateIsExpected refuses a stack whose state has another ETag than its request expects. The run of a deferred cleanup also accepts the
-// state that the stack's first run has left.
+// checkStateIsExpected refuses a stack whose state has another ETag than its request expects, and a deferred cleanup that is outdated.
 func (c *planning) checkStateIsExpected(ctx context.Context) (diag.Diagnostics, error) {
-	req := c.req
+	if c.req.Cleanup && !c.at.nested {
+		return c.checkCleanupIsCurrent(ctx)
+	}
+
 	s := c.stack
-	etag := c.working.StateETag
-	if s.ExpectedState == nil || *s.ExpectedState == s.Unmoved(etag) {
+	if s.ExpectedState == nil || *s.ExpectedState == s.Unmoved(c.working.StateETag) {
 		return nil, nil
 	}
-	if req.Cleanup {
-		if first, err := c.Runs.Header(ctx, runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)); err != nil || first.StateETag == etag {
-			return nil, err
-		}
-	}
 	return diag.Diagnostics{{Severity: diag.Error, Code: codes.UnexpectedState, Stack: s.Name, Summary: request.SummaryUnexpectedState}}, nil
+}
+
+// checkCleanupIsCurrent refuses a deferred cleanup unless the state is the one that the stack's first run has left. The stack is unlocked
+// between the two runs, and the cleanup would apply its template over a newer one.
+func (c *planning) checkCleanupIsCurrent(ctx context.Context) (diag.Diagnostics, error) {
+	s := c.stack
+	ws := c.working
+	firstID := runstore.ChildRunID(c.req.SaltedRoot(), s.Name, s.StackRef)
+	if ws.Generation != nil && !ws.Unmatched && ws.Generation.RunID == firstID {
+		return nil, nil
+	}
+
+	// The first run may have had nothing to save.
+	if first, err := c.Runs.Header(ctx, firstID); err != nil || first.StateETag == ws.StateETag {
+		return nil, err
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: codes.UnexpectedState, Stack: s.Name, Summary: request.SummaryUnexpectedState,
+		Detail: "this deploy had updated the stack before that, and was about to delete its old resources",
+		Next:   "Check with `slipway diff` that the stack has the version that you want. Its next deploy deletes any old resources that are left.",
+	}}, nil
 }
 
 // CheckBases refuses a deployment if the state, templates or parameters of its plans differ from those of the plan that was shown.
