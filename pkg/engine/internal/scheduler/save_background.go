@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/backoff"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -87,9 +88,7 @@ func (m *Memory) StartSave(t *Turn, h runlog.Header, inBackground func(do func()
 // AwaitSave waits for the background save of a run, if there is one. It returns the error of that save once, and the next turn then reads
 // the state again.
 func (m *Memory) AwaitSave(ctx context.Context, runID string) error {
-	m.mu.Lock()
-	save := m.saves[runID]
-	m.mu.Unlock()
+	save := m.saveOf(runID)
 	if save == nil {
 		return nil
 	}
@@ -104,27 +103,18 @@ func (m *Memory) AwaitSave(ctx context.Context, runID string) error {
 	return save.err
 }
 
-// A recovery waits this long for a background save, and checks it at this interval.
-const (
-	savePatience     = 10 * time.Second
-	savePollInterval = 50 * time.Millisecond
-)
+// savePolls makes a recovery wait up to ten seconds for a background save.
+var savePolls = backoff.Policy{First: 50 * time.Millisecond, Factor: 1, Attempts: 201}
 
 // EndSave gives the background save of an interrupted run some time to finish, and then forgets it. A recovery must not depend on the run
 // that it replaces. A save that finishes later is like any late write of a fenced run.
 func (m *Memory) EndSave(ctx context.Context, clk clock.Clock, runID string) {
-	m.mu.Lock()
-	save := m.saves[runID]
-	m.mu.Unlock()
+	save := m.saveOf(runID)
 	if save == nil {
 		return
 	}
 
-	for waited := time.Duration(0); !save.hasEnded() && waited < savePatience; waited += savePollInterval {
-		if clk.Sleep(ctx, savePollInterval) != nil {
-			break
-		}
-	}
+	_ = savePolls.Poll(ctx, clk, save.hasEnded) // If the context has ended, the recovery fails at its next call.
 	m.forgetSave(runID, save, !save.hasEnded() || save.err != nil)
 }
 
@@ -135,6 +125,13 @@ func (s *backgroundSave) hasEnded() bool {
 	default:
 		return false
 	}
+}
+
+// saveOf returns the background save of a run, or nil.
+func (m *Memory) saveOf(runID string) *backgroundSave {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.saves[runID]
 }
 
 // forgetSave removes a save from m. Unless that has succeeded, it also removes the run's working state, which the save may have changed.
