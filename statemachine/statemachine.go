@@ -1,4 +1,4 @@
-// Package statemachine embeds Slipway's state machines. Step Functions and the local executor (pkg/engine/asl) run the same definitions, which
+// Package statemachine embeds Slipway's state machines. Step Functions and the local executor (pkg/lib/asl) run the same definitions, which
 // refer to Lambda functions and state machines with ${Name} placeholders.
 //
 // A task whose IAM role has not propagated yet fails with States.TaskFailed, and must be retried. But a retrier for States.TaskFailed

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
-	"github.com/slipway-cdk/slipway/pkg/engine/retention"
+	"github.com/slipway-cdk/slipway/pkg/state/retention"
 )
 
 // collectRuns finds the stored data of old runs. It deletes that data only if --delete is given.

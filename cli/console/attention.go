@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // concern says why a stack, a run or a rollout is listed under "Needs attention".

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -21,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // approvalPlans holds the planned changes that a rollout asks the user to approve. It is a spec.Review in the form that the page shows.

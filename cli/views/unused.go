@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
-	"github.com/slipway-cdk/slipway/pkg/engine/retention"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/state/retention"
 )
 
 // UnusedDocument is what gc prints with --json.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/wiring"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )

@@ -93,7 +93,7 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 }
 
 // forwarders lists the beginnings of the names of functions that only pass a call on. Their callers are the call sites.
-var forwarders = []string{"lib/", "engine/asl.", "store/objectstore.", "resource/provider.Named", "state.(*Store).put"}
+var forwarders = []string{"lib/", "store/objectstore.", "resource/provider.Named", "state.(*Store).put"}
 
 // callerOf shortens the full name of a Go function from a stack trace. It returns false if the function is not part of the code under test,
 // or only forwards a call.

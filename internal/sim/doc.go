@@ -1,5 +1,5 @@
 // Package sim runs whole deployments in virtual time and injects faults. It uses the real engine (pkg/engine/run), state machines
-// (statemachine, pkg/engine/asl), state and locks (pkg/state) and Cloud Control provider. The object store, run log, Cloud Control API and
+// (statemachine, pkg/lib/asl), state and locks (pkg/state) and Cloud Control provider. The object store, run log, Cloud Control API and
 // services are in-memory fakes. One simulation is called a history.
 //
 // Every outgoing call of the engine blocks at a gate, where it waits for the scheduler. The scheduler decides which goroutine continues,

@@ -16,8 +16,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/aws/connections"
-	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 )
 
 // registries logs in to the ECR registries of the stacks' accounts. A password is valid for twelve hours, and is cached by role, account

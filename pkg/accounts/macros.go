@@ -5,8 +5,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
-	"github.com/slipway-cdk/slipway/pkg/engine/acting"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 

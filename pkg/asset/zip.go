@@ -39,7 +39,7 @@ func zipped(ctx context.Context, a assembly.Asset, tempDir string) (body io.Read
 
 // writeZip writes a source as a zip archive. The contents of a directory go at the root of the archive. A single file is stored under its
 // own name. Entries are sorted by path. Symbolic links are replaced by their targets. Empty directories, dangling links, sockets and pipes
-// are omitted. A test in cli/internal/everyday compares the result with the CDK CLI's archive. The CDK CLI preserves local file
+// are omitted. A test in cli/e2e/everyday compares the result with the CDK CLI's archive. The CDK CLI preserves local file
 // permissions, but writeZip normalizes them so that the same content always produces the same bytes (see PortableMode).
 func writeZip(ctx context.Context, w io.Writer, a assembly.Asset) error {
 	files, err := Files(a)

@@ -20,9 +20,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	cc "github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // nothingToReport describes a command that has ended without a plan, a run or an error, such as a rollback that had nothing to do.

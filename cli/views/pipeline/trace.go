@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // span is a span in OTLP's JSON encoding. The OpenTelemetry SDK is not used, because it is designed for live spans of the current process,

@@ -10,9 +10,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/tools/schedule"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl/asltest"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl/asltest"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )

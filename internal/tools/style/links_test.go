@@ -17,7 +17,8 @@ const engineLinks = `
 	pkg/app/assembly pkg/asset pkg/asset/assetname pkg/asset/zipper
 	pkg/providers/coverage pkg/providers/pace pkg/providers/parentlock
 	pkg/store/layout pkg/store/objectstore pkg/store/objectstore/ahead pkg/store/objectstore/overlay pkg/store/runlog pkg/store/secret
-	pkg/aws/awscall pkg/aws/cdktrust pkg/aws/cfn pkg/aws/consolelink pkg/aws/macro pkg/aws/requestlog pkg/aws/s3url pkg/aws/sessionname
+	pkg/store/standing pkg/store/waits
+	pkg/aws/acting pkg/aws/awscall pkg/aws/cdktrust pkg/aws/cfn pkg/aws/consolelink pkg/aws/macro pkg/aws/requestlog pkg/aws/s3url pkg/aws/sessionname
 
 	github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/...
 	github.com/agext/levenshtein github.com/bmatcuk/doublestar/v4 github.com/dlclark/regexp2 github.com/dustin/go-humanize

@@ -61,7 +61,7 @@ func eachFile(t *testing.T, visit func(path string, positions *token.FileSet, fi
 // unshipped lists the directories whose code only tests, measures or shows the product. No program may link them.
 var unshipped = []string{
 	"events", "examples", "internal",
-	"pkg/engine/asl/asltest", "pkg/providers/conformance", "pkg/resource/provider/providertest", "pkg/store/objectstore/objectstoretest",
+	"pkg/lib/asl/asltest", "pkg/providers/conformance", "pkg/resource/provider/providertest", "pkg/store/objectstore/objectstoretest",
 	"pkg/store/runlog/runlogtest",
 }
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/retention"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/state/retention"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 

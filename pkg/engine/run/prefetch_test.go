@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
-	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"

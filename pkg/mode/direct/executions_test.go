@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl/asltest"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl/asltest"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/store/waits"
 )
 
 // A recovery's operations are read after firstReport. The pause then doubles up to maxReportPause.

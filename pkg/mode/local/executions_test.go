@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl/asltest"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl/asltest"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 )
 

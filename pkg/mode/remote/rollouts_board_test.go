@@ -11,7 +11,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
@@ -21,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 const askFirst = `{"type":"com.gitlab.cd.steps.approval"}`

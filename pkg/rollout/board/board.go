@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // Board has the apps and the freezes that a caller may see. Its lists are never nil.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // checkRetries takes back the advice to retry a rollout where that would be refused, or would fail as stale. The check reads the states of

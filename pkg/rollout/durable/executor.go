@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 )
 
 // InProcess implements Executions with a state machine executor in this process.

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/standing"
-	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
+	"github.com/slipway-cdk/slipway/pkg/store/waits"
 )
 
 // RunWait says what a run of a rollout waits for.

@@ -7,10 +7,10 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/mode/shipped"
 )
 
 // ARNs holds the ARNs of the control plane's Step Functions state machines. New skips a state machine whose ARN is empty.

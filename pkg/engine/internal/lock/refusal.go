@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/waits"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/waits"
 )
 
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
@@ -15,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/template/budget"
 )
 

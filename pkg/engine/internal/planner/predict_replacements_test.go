@@ -3,10 +3,10 @@ package planner
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
 )
 
 // A stack's own run does not know the outputs of a nested stack that has any work, so it can't find such a replacement itself.

@@ -6,13 +6,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/transforms"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
+	"github.com/slipway-cdk/slipway/pkg/template/transforms"
 )
 
 // source is the template that a stack is deployed from.

@@ -3,7 +3,7 @@ package secrets
 import (
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 

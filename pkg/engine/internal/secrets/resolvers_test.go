@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 )
 
 func TestAProcessForgetsTheSecretsOfRunsThatItHasLeft(t *testing.T) {

@@ -1,7 +1,7 @@
 package workingstate
 
 import (
-	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 

@@ -3,8 +3,8 @@ package asl_test
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl/asltest"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl/asltest"
 )
 
 func TestMemoryStoreKeepsTheContract(t *testing.T) {

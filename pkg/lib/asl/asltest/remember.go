@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 )
 
 // historyStore wraps a store that does not keep execution histories, and keeps the histories in memory.

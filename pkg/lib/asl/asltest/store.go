@@ -15,7 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/contract"
 	"github.com/slipway-cdk/slipway/internal/testsupport/race"
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 )
 
 const (

@@ -4,7 +4,7 @@ package shipped
 import (
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
