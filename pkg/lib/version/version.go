@@ -9,7 +9,7 @@ import (
 )
 
 // Number is the version number of this Slipway source tree. It ends in "-dev" between releases. CONTRIBUTING.md says how to release.
-const Number = "0.12.0-dev"
+const Number = "0.13.0-dev"
 
 // Module is the path of Slipway's Go module.
 const Module = "github.com/slipway-cdk/slipway"
