@@ -87,13 +87,13 @@ jobs:
           - demo
           - demo-plane
           - sim SEEDS=20000
-          - sim-divisions
-          - sim-incidents
-          - sim-stories
-          - sim-rollouts
-          - sim-races
-          - sim-merges
-          - sim-freezes
+          - sim ONLY=Divisions
+          - sim ONLY=Incidents
+          - sim ONLY=Stories
+          - sim ONLY=Rollouts
+          - sim ONLY=Races
+          - sim ONLY=Merges
+          - sim ONLY=Freezes
           - walks
           - plane-walks
           - sim-mutants
@@ -172,7 +172,7 @@ jobs:
           path: dist/packages/npm
           if-no-files-found: error
 
-  # npm never gives a version number back, so the environment should require a reviewer. CONTRIBUTING.md says how to set it up.
+  # npm never gives a version number back, so the environment should require a reviewer. docs/maintainers/releasing.md says how to set it up.
   npm:
     if: github.event_name == 'push' && github.ref_type == 'tag'
     needs: [packages, desktop]
