@@ -432,10 +432,10 @@ func planFailureReason(h runlog.Header, stacks []*assembly.Stack, parameters map
 // starts no separate run for each stack, so its own header has all the diagnostics.
 func planDiagnostics(h runlog.Header) diag.Diagnostics {
 	var list diag.Diagnostics
-	seen := map[diag.Diagnostic]bool{}
+	seen := map[diag.Key]bool{}
 	for _, d := range headerDiagnostics(h) {
-		if !seen[d] {
-			seen[d] = true
+		if !seen[d.Key()] {
+			seen[d.Key()] = true
 			list = append(list, d)
 		}
 	}

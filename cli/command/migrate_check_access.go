@@ -66,7 +66,7 @@ func checkStacks(ctx context.Context, streams *views.Streams, g GlobalFlags, pat
 			served = append(served, by.Diagnostic(diag.Warning))
 		}
 	}
-	return checked, slices.Compact(served), nil
+	return checked, slices.CompactFunc(served, diag.Diagnostic.Equal), nil
 }
 
 // patternsByPlace sorts the names and globs of CloudFormation stacks by the accounts and regions of their addresses.

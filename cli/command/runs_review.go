@@ -143,7 +143,7 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 			return err
 		}
 		_, stale := asked.SplitWarnings() // A state may have changed while the approver was reading.
-		b.Streams.Diagnostics(slices.DeleteFunc(stale, func(d diag.Diagnostic) bool { return slices.Contains(shown, d) }))
+		b.Streams.Diagnostics(slices.DeleteFunc(stale, func(d diag.Diagnostic) bool { return slices.ContainsFunc(shown, d.Equal) }))
 	}
 	doc := views.NewReviewDocument(h, asked)
 	b.Streams.ReviewOutcome(doc)

@@ -2,7 +2,6 @@ package views
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -85,12 +84,12 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 // lineOfCode returns where the app creates a construct, such as "lib/shop.ts:12", or "" if that is not known.
 func lineOfCode(o construct.Origin) string { return Clean(o.SourceIn(os.DirFS("."))) }
 
-// Notice prints one line of information on Err. Calls may be concurrent.
+// Notice prints one line of information on Err. Its arguments may advise commands, like those of diag.Sayf. Calls may be concurrent.
 func (s *Streams) Notice(format string, args ...any) {
 	s.notices.Lock()
 	defer s.notices.Unlock()
 
-	s.Err.printWrapped(Clean(s.hint(fmt.Sprintf(format, args...))), 2)
+	s.Err.printWrapped(Clean(s.hint(diag.Sayf(format, args...).Plain)), 2)
 }
 
 // Working prints the current activity on an interactive terminal. It prints nothing if the output goes to a log, because logs are read

@@ -260,6 +260,7 @@ func fitted(list diag.Diagnostics) diag.Diagnostics {
 		for _, text := range []*string{&d.Summary, &d.Detail, &d.Next, &d.Path, &d.Stack} {
 			*text = texts.Clip(state.Printable(*text), maxText)
 		}
+		*d = d.Advising(nil)
 	}
 	return list
 }

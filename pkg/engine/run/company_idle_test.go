@@ -227,7 +227,7 @@ func TestTheApproverGetsTheWarningsOfTheRequester(t *testing.T) {
 			id := c.request(ann, "web", object{}, sub)
 			h := c.waiting(id)
 			asked := must(c.review(olivia, id, ""))(c)
-			if len(asked.Warnings) != 1 || asked.Warnings[0].Code != "empty_stack" || !slices.Equal(asked.Warnings, h.Diagnostics) {
+			if len(asked.Warnings) != 1 || asked.Warnings[0].Code != "empty_stack" || !slices.EqualFunc(asked.Warnings, h.Diagnostics, diag.Diagnostic.Equal) {
 				c.Errorf("the approver gets %+v, and the requester %+v", asked.Warnings, h.Diagnostics)
 			}
 			must(c.review(olivia, id, approval.Approve))(c)

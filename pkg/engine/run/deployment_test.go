@@ -3,6 +3,7 @@ package run_test
 import (
 	"context"
 	"errors"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -256,7 +257,7 @@ func TestAStackThatCannotBeStartedFailsAndSaysWhy(t *testing.T) {
 			if took := w.clk.Now().Sub(began); took < time.Minute || took > 5*time.Minute {
 				t.Errorf("it was given up after %s", took)
 			}
-			if h.Failure == nil || two.Failure == nil || *h.Failure != *two.Failure {
+			if h.Failure == nil || two.Failure == nil || !reflect.DeepEqual(h.Failure, two.Failure) {
 				t.Fatalf("the deployment says %+v, the stack's run %+v", h.Failure, two.Failure)
 			}
 			if len(two.Diagnostics) != 1 || two.Diagnostics[0].Stack != "Two" || !strings.Contains(two.Diagnostics[0].Next, c.next) {

@@ -81,10 +81,10 @@ func (e *Engine) withShownWarnings(ctx context.Context, req request.Request, own
 			return nil, err
 		}
 	}
-	seen := map[diag.Diagnostic]bool{}
+	seen := map[diag.Key]bool{}
 	return slices.DeleteFunc(slices.Concat(shown.Warnings, own), func(d diag.Diagnostic) bool {
-		repeated := seen[d]
-		seen[d] = true
+		repeated := seen[d.Key()]
+		seen[d.Key()] = true
 		return repeated
 	}), nil
 }

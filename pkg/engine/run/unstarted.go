@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -28,7 +29,7 @@ func (e *Engine) Unstarted(ctx context.Context, in PlannerInput) (OperationStatu
 	}
 	why := runlog.OpError{Kind: provider.KindFailed, Code: scheduler.NotStarted, Message: scheduler.StartErrorText(in.Refusal.Error, in.Refusal.Cause)}
 	stale := op.ChildRun == "" || op.Status.Ended() || op.Epoch != in.Epoch || h.Status != runlog.StatusOpen
-	if !stale && (op.Error == nil || *op.Error != why) {
+	if !stale && (op.Error == nil || !reflect.DeepEqual(*op.Error, why)) {
 		op.Error = &why
 		// A conflict means that a duplicate invocation has written the same error.
 		if op, err = e.Log.PutOp(ctx, in.RunID, runlog.StatusOpen, op); err != nil && !errors.Is(err, runlog.ErrConflict) {

@@ -20,15 +20,19 @@ func TestOnlyAWarningThatThePlanShowsIsLeftOut(t *testing.T) {
 	}
 	refused := warning(codes.DataLoss, "Orders", "")
 	refused.Severity = diag.Error
-	for d, want := range map[diag.Diagnostic]bool{
-		warning(codes.DataLoss, "Orders", ""):                    true,
-		warning(codes.ResourceRetained, "Logs", ""):              true,
-		warning(codes.DataLoss, "Retyped", ""):                   false,
-		warning(codes.ResourceRetained, "Orders", ""):            false,
-		warning(codes.ResourceRetained, "Logs", "it is changed"): false,
-		warning(codes.ResourcesMoved, "", ""):                    false,
-		refused:                                                  false,
+	for _, c := range []struct {
+		d    diag.Diagnostic
+		want bool
+	}{
+		{warning(codes.DataLoss, "Orders", ""), true},
+		{warning(codes.ResourceRetained, "Logs", ""), true},
+		{warning(codes.DataLoss, "Retyped", ""), false},
+		{warning(codes.ResourceRetained, "Orders", ""), false},
+		{warning(codes.ResourceRetained, "Logs", "it is changed"), false},
+		{warning(codes.ResourcesMoved, "", ""), false},
+		{refused, false},
 	} {
+		d, want := c.d, c.want
 		if shown.Has(d) != want || Shown(nil).Has(d) {
 			t.Errorf("the plan shows %+v: %t, want %t", d, shown.Has(d), want)
 		}

@@ -7,17 +7,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
-// InCommand returns the words that name stacks in a command that a message advises, quoted for a shell.
+// WholeAddress returns the word that names the stack in a command that a message advises, such as 111122223333/eu-west-1/Shop.
 //
-// Each word is a whole address, such as 111122223333/eu-west-1/Shop. The code that writes a message can't know what a bare name will mean
-// to its reader: that depends on the app, the credentials and the mode, and a run's messages are stored for other readers. The region is
-// never written as --region, because that flag also says where the control plane is.
+// The code that writes a message can't know what a bare name will mean to its reader: that depends on the app, the credentials and the
+// mode, and a run's messages are stored for other readers. The region is never written as --region, because that flag also says where the
+// control plane is.
+func (s StackRef) WholeAddress() string {
+	// An address leaves out an account or region that is not known, and it can't have a region without an account.
+	known := ParseStack(texts.JoinNonEmpty("/", s.Account, s.Region, s.Name))
+	return texts.JoinNonEmpty("/", known.Account, known.Region, s.Name)
+}
+
+// InCommand returns the whole addresses of stacks, each once, as a user types them in a shell.
 func InCommand(stacks ...StackRef) string {
 	var words []string
 	for _, s := range stacks {
-		// An address leaves out an account or region that is not known, and it can't have a region without an account.
-		known := ParseStack(texts.JoinNonEmpty("/", s.Account, s.Region, s.Name))
-		if word := texts.ForShell(texts.JoinNonEmpty("/", known.Account, known.Region, s.Name)); !slices.Contains(words, word) {
+		if word := texts.ForShell(s.WholeAddress()); !slices.Contains(words, word) {
 			words = append(words, word)
 		}
 	}

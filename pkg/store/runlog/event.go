@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // EventVersion is the version of the event format. It increases when a field changes its meaning, but not when a field is added.
@@ -109,6 +110,8 @@ type Event struct {
 	Reverted    []string `json:"reverted,omitempty"`
 	// Move is set if the resource has got another address in the state. Releases up to 0.11.0 have not set it.
 	Move *Move `json:"move,omitempty"`
+	// Advised has the commands that Message advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // Move has the old and the new address of a resource. Both are in the account and the region of the event.

@@ -133,6 +133,8 @@ type Failure struct {
 	Summary   string `json:"summary"`
 	Detail    string `json:"detail,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
+	// Advised has the commands that Summary and Detail advise.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // Header is the status record of one run (one execution of a command such as deploy). The store manages the field Version, and rejects a
@@ -280,6 +282,8 @@ type OpError struct {
 	Call string `json:"call,omitempty"`
 	// Source is the ARN of the Lambda function or the service whose logs may show why the operation failed.
 	Source string `json:"source,omitempty"`
+	// Advised has the commands that Message advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // Op is the run log's record of one operation, such as creating a resource, publishing an asset or deploying a stack. It describes the
@@ -391,6 +395,8 @@ type Op struct {
 	// Spent is how long the failed attempts have taken, by kind of error. It lacks the pauses between them.
 	Spent  map[provider.Kind]time.Duration `json:"spent,omitempty"`
 	Reason string                          `json:"reason,omitempty"` // why it was skipped
+	// Advised has the commands that Reason and Waiting advise.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// Code identifies Reason or Error, if Slipway's logic depends on which it is.
 	Code string `json:"code,omitempty"`
 	// ChildRun is set for an operation that deploys or destroys a whole stack. It is the ID of the run that was started for that stack.

@@ -1,6 +1,10 @@
 package runlog
 
-import "time"
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+)
 
 // The values of Waiting.For.
 const (
@@ -16,6 +20,8 @@ type Waiting struct {
 	For string `json:"for,omitempty"`
 	// Reason is a human-readable description of the wait.
 	Reason string `json:"reason,omitempty"`
+	// Advised has the commands that Reason advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// Run is the ID of the run that must end first: either the earlier run, or the run that holds the lock.
 	Run string `json:"run,omitempty"`
 	// ApprovalUntil is when the run's request for approval expires. It is zero for any other wait.

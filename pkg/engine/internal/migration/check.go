@@ -62,11 +62,11 @@ type checker struct {
 	mu       sync.Mutex
 
 	report tasks.CheckedStack
-	seen   map[diag.Diagnostic]bool
+	seen   map[diag.Key]bool
 	// blockers, warnings and notes have the findings as the migration reports them.
 	blockers, warnings, notes diag.Diagnostics
 	// differences has the kind of each warning about two values.
-	differences map[diag.Diagnostic]string
+	differences map[diag.Key]string
 	// transient is the first error that a retry may resolve.
 	transient error
 	// throttled is the first throttling error of a request that the check can do without.
@@ -77,9 +77,9 @@ func newChecker(s *statecmd.Session, st *statecmd.Stack) *checker {
 	return &checker{
 		deployed: deployed{Adopter: imports.NewAdopter(s), stacks: map[string]*cfn.Stack{}, ids: map[string]map[string]string{}, reliedOn: map[string]bool{}},
 		report:   tasks.NewCheckedStack(st.StackRef),
-		seen:     map[diag.Diagnostic]bool{},
+		seen:     map[diag.Key]bool{},
 
-		differences: map[diag.Diagnostic]string{},
+		differences: map[diag.Key]string{},
 		recovered:   map[address]recoveredAttribute{},
 		live:        map[address]*provider.Snapshot{},
 		searches:    map[*draft.Resource]*imports.Search{},

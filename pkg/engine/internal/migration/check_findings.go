@@ -106,10 +106,10 @@ func (c *checker) failed(d *draft.Stack, id string, err error) {
 // diagnostic's severity does not.
 func (c *checker) add(kind string, d *draft.Stack, problems diag.Diagnostics) {
 	for _, p := range problems {
-		if c.seen[p] {
+		if c.seen[p.Key()] {
 			continue
 		}
-		c.seen[p] = true
+		c.seen[p.Key()] = true
 		f := tasks.CheckFinding{Kind: kind, Path: p.Path, Summary: texts.JoinNonEmpty(": ", p.Summary, p.Detail), Next: p.Next}
 		f.Resource = strings.TrimSuffix(planner.ResourceAddress(p.Stack, p.LogicalID), "/")
 		if d != nil && d.Wanted[p.LogicalID] != nil {
@@ -152,7 +152,7 @@ func (c *checker) record(f tasks.CheckFinding, p diag.Diagnostic) {
 	default:
 		c.warnings = append(c.warnings, p)
 		if f.Slipway != nil || f.Actual != nil {
-			c.differences[p] = f.Kind
+			c.differences[p.Key()] = f.Kind
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (c *checker) announce(stack addrs.StackRef) error {
 
 	// The check needs the CloudFormation stack, which is about to be deleted.
 	for i, p := range c.warnings {
-		switch kind := c.differences[p]; {
+		switch kind := c.differences[p.Key()]; {
 		case kind == "" || c.Session.DryRun || len(c.blockers) > 0:
 		case kind == tasks.FoundProperty:
 			c.warnings[i].Next = "After the migration, `slipway drift " + addrs.InCommand(stack) + "` shows both values."

@@ -204,7 +204,9 @@ func oversizedPolicies(root *draft.Stack) (refused diag.Diagnostics) {
 			if resourcetype.Of(typeName).CopiedOnExport {
 				all.size += size
 				all.copied = append(all.copied, planner.ResourceAddress(d.Name, id))
-				all.first = cmp.Or(all.first, diag.Diagnostic{Severity: diag.Error, Code: codeNotExportable, Stack: d.Name, LogicalID: id})
+				if len(all.copied) == 1 {
+					all.first = diag.Diagnostic{Severity: diag.Error, Code: codeNotExportable, Stack: d.Name, LogicalID: id}
+				}
 			}
 		}
 	}

@@ -91,7 +91,7 @@ func (d *deployment) replaceWarnings(p *Stack, ids map[string]bool, predicted di
 
 	// A stack of the same name in another region may have an equal warning, which stays.
 	for _, w := range inAccount(s, slices.Clone(p.diags)) {
-		if i := slices.Index(d.diags, w); i >= 0 && concerns(w) {
+		if i := slices.IndexFunc(d.diags, w.Equal); i >= 0 && concerns(w) {
 			d.diags = slices.Delete(d.diags, i, i+1)
 		}
 	}

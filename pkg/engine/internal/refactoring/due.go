@@ -170,7 +170,7 @@ func (s *dueSearch) findUses(ctx context.Context, resolution *moves.Resolution) 
 
 func (s *dueSearch) refuse(problems diag.Diagnostics) {
 	for _, d := range problems {
-		if !slices.Contains(s.due.Refused, d) {
+		if !slices.ContainsFunc(s.due.Refused, d.Equal) {
 			s.due.Refused = append(s.due.Refused, d)
 		}
 	}

@@ -34,10 +34,12 @@ func (r Runs) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header,
 
 func boundedEvent(e runlog.Event) runlog.Event {
 	e.Message = clipText(e.Message)
+	e.Advised = e.Advised.In(e.Message)
 	e.Failure = boundedFailure(e.Failure)
 	if e.Error != nil {
 		short := *e.Error
 		short.Message = clipText(short.Message)
+		short.Advised = short.Advised.In(short.Message)
 		e.Error = &short
 	}
 	return e
@@ -50,6 +52,7 @@ func boundedFailure(f *runlog.Failure) *runlog.Failure {
 	short := *f
 	short.Summary = clipText(f.Summary)
 	short.Detail = clipText(f.Detail)
+	short.Advised = f.Advised.In(short.Summary, short.Detail)
 	return &short
 }
 
@@ -77,6 +80,7 @@ func boundedDiagnostics(all diag.Diagnostics) diag.Diagnostics {
 		for _, text := range []*string{&d.Summary, &d.Detail, &d.Path, &d.Next} {
 			*text = clipText(*text)
 		}
+		d = d.Advising(nil)
 		key := [2]string{string(d.Severity), d.Stack}
 		turns[key]++
 		turn := turns[key]

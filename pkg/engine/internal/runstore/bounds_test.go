@@ -17,7 +17,7 @@ func TestDiagnosticsAreBoundedAndCounted(t *testing.T) {
 		}
 		return list
 	}
-	if few := many(diag.Error, "a", 50); !slices.Equal(boundedDiagnostics(few), few) {
+	if few := many(diag.Error, "a", 50); !slices.EqualFunc(boundedDiagnostics(few), few, diag.Diagnostic.Equal) {
 		t.Error("a short list was changed")
 	}
 	got := boundedDiagnostics(slices.Concat(many(diag.Warning, "a", 500), many(diag.Error, "a", 900), many(diag.Error, "b", 1)))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -141,7 +142,7 @@ func (s *Session) acquire(ctx context.Context, ref addrs.StateAddress) error {
 // recordWait stores in the header which lock this turn has waited for, if that has changed.
 func (s *Session) recordWait(ctx context.Context) error {
 	var none runlog.Waiting
-	if *cmp.Or(s.waiting, &none) == *cmp.Or(s.header.Waiting, &none) {
+	if reflect.DeepEqual(cmp.Or(s.waiting, &none), cmp.Or(s.header.Waiting, &none)) {
 		return nil
 	}
 	s.header.Waiting = s.waiting

@@ -92,7 +92,7 @@ func (s *Session) Note(problems ...diag.Diagnostic) {
 		if d.Severity == diag.Error {
 			room += maxDiagnostics
 		}
-		if len(s.file.Diagnostics) < room && !slices.Contains(s.file.Diagnostics, d) {
+		if len(s.file.Diagnostics) < room && !slices.ContainsFunc(s.file.Diagnostics, d.Equal) {
 			s.file.Diagnostics = append(s.file.Diagnostics, d)
 		}
 	}
