@@ -31,7 +31,7 @@ func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 		stacks = append(stacks, o.Header)
 	}
 	saved := "The completed changes are saved, and nothing was rolled back."
-	if root.Command == runlog.CommandRollback || slices.ContainsFunc(stacks, func(h runlog.Header) bool { return plan.Phase(h.Phase) == plan.PhaseRollback }) {
+	if root.Command == runlog.CommandRollback || slices.ContainsFunc(stacks, func(h runlog.Header) bool { return h.Phase == plan.PhaseRollback }) {
 		saved = "The completed changes and reverts are saved."
 	}
 	pr.Streams.Notice("Stopped: %s. %s", root.Failure.Summary, saved)

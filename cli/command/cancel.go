@@ -105,7 +105,7 @@ func (b *backend) nameKeptWaits(ctx context.Context, runID string) {
 	open, _ := waits.Of(ctx, b.plane.Log(), runID) // The run is cancelled anyway, and its events have the same advice.
 	byStack := map[string][]waits.Wait{}
 	for _, w := range open {
-		onlyStabilizes := w.OnlyReads && w.Action != string(plan.ActionDelete)
+		onlyStabilizes := w.OnlyReads && w.Action != plan.ActionDelete
 		if onlyStabilizes || w.Leaves != "" {
 			continue
 		}
@@ -124,7 +124,7 @@ func (b *backend) nameKeptWaits(ctx context.Context, runID string) {
 
 func keptWaitsNotice(kept []waits.Wait, who, unlock string) string {
 	wayOut := who + " can give it up with " + unlock
-	if slices.ContainsFunc(kept, func(w waits.Wait) bool { return w.Action == string(plan.ActionDelete) }) {
+	if slices.ContainsFunc(kept, func(w waits.Wait) bool { return w.Action == plan.ActionDelete }) {
 		wayOut += ", except for a delete that Cloud Control has accepted"
 	}
 

@@ -138,7 +138,7 @@ func (b *backend) leftBehindBy(ctx context.Context, runID string, stack addrs.St
 }
 
 func leftBehindByOperation(w waits.Wait) string {
-	switch action := plan.Action(w.Action); {
+	switch action := w.Action; {
 	case w.Leaves != "":
 		return w.Name() + " may leave " + w.Leaves
 	case resourcetype.IsCustom(w.Type):

@@ -9,12 +9,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -92,7 +92,7 @@ func (l *changeList) read(ctx context.Context) (runDiff, error) {
 	for _, run := range runs {
 		for _, op := range run.Ops {
 			l.names.Add(run.Stack, op.LogicalID, op.Origin) // A value may come from another stack of the deployment.
-			if reverting[run.RunID] || (plan.RoleOf(op.ID).Undo && run.Command != runlog.CommandRollback) {
+			if reverting[run.RunID] || (op.Role().Undo && run.Command != runlog.CommandRollback) {
 				reverting[op.Child] = true
 			}
 		}
@@ -182,7 +182,7 @@ func (l *changeList) addOperations(ctx context.Context, run *timeline.Run) error
 	for _, op := range runchanges.Changes(run) {
 		// A second run of a nested stack performs its cleanup, after the parent has succeeded.
 		_, replaced := l.at[resourceKey{run.Stack, op.LogicalID}]
-		if runchanges.IsMove(run, op) || (replaced && op.ID == op.LogicalID+plan.OldSuffix) {
+		if runchanges.IsMove(run, op) || (replaced && op.ID == operation.OldID(op.LogicalID)) {
 			continue
 		}
 
@@ -191,10 +191,10 @@ func (l *changeList) addOperations(ctx context.Context, run *timeline.Run) error
 			return err
 		}
 		c := pastChange{
-			change: change{Stack: l.title(run.Stack), Name: op.Name, Type: op.Type, Action: op.Action, LogicalID: op.LogicalID},
+			change: change{Stack: l.title(run.Stack), Name: op.Name, Type: op.Type, Action: string(op.Action), LogicalID: op.LogicalID},
 			Key:    run.RunID + "/" + op.ID, Effect: unlessApplied(effect),
 		}
-		if plan.RoleOf(op.ID).Old {
+		if op.Role().Old {
 			c.Notes = []string{"an old resource"}
 		} else {
 			c.Properties = propertiesOf(op, stored[op.LogicalID])
@@ -262,7 +262,7 @@ func (l *changeList) addDriftValues(c *change, stack addrs.StackRef) {
 func (l *changeList) addDrift(run *timeline.Run) {
 	for _, op := range driftedOps(run) {
 		c := change{
-			Stack: l.title(run.Stack), Name: op.Name, Type: op.Type, Action: op.Action, LogicalID: op.LogicalID,
+			Stack: l.title(run.Stack), Name: op.Name, Type: op.Type, Action: string(op.Action), LogicalID: op.LogicalID,
 			Properties: collections.Map(op.Properties, func(name string) difference { return difference{Path: name} }),
 		}
 		l.addDriftValues(&c, run.Stack)

@@ -83,8 +83,8 @@ func writesOf(ctx context.Context, log timeline.Log, h runlog.Header) (findings,
 			return f, err
 		case effect == runchanges.RolledBack:
 			f.written[op.LogicalID] = op.Reverted
-		case effect != runchanges.Applied || plan.RoleOf(op.ID).Old:
-		case slices.Contains(renewing, plan.Action(op.Action)):
+		case effect != runchanges.Applied || op.Role().Old:
+		case slices.Contains(renewing, op.Action):
 			f.renewed[op.LogicalID] = true
 		default:
 			f.written[op.LogicalID] = runchanges.PropertiesOf(op)
@@ -146,7 +146,7 @@ func driftedOps(run *timeline.Run) (ops []timeline.Op) {
 			continue
 		}
 		ops = append(ops, timeline.Op{
-			PlannedOp: runlog.PlannedOp{ID: e.LogicalID, LogicalID: e.LogicalID, Type: e.ResourceType, Action: e.Action, Properties: driftedProperties(e)},
+			PlannedOp: runlog.PlannedOp{ID: e.LogicalID, LogicalID: e.LogicalID, Type: e.ResourceType, Action: plan.Action(e.Action), Properties: driftedProperties(e)},
 			Run:       run.RunID, Name: e.LogicalID, Status: drifted, PhysicalID: e.PhysicalID, Start: millis(e.Time), End: millis(e.Time),
 		})
 	}

@@ -179,7 +179,7 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 				w.sources[op.Source] = s.options.Reader.Source(op.Origin)
 			}
 			sent := *op
-			if hash := assetname.Key(op.Name); op.Action == string(plan.ActionPublish) && len(hash) == sha256.Size*2 {
+			if hash := assetname.Key(op.Name); op.Action == plan.ActionPublish && len(hash) == sha256.Size*2 {
 				sent.Name = "asset " + hash[:8] // The app has given it no name.
 			}
 			if hasDrift[op.Child] && op.Status == timeline.Succeeded {

@@ -37,7 +37,7 @@ func rollbackOf(h runlog.Header, runs *history) string {
 		return "rolled back"
 	case h.Rollback == runlog.RollbackIncomplete || reverting != nil:
 		return "not completely rolled back"
-	case h.Result != runlog.ResultFailed || plan.Phase(h.Phase) == plan.PhaseRollback:
+	case h.Result != runlog.ResultFailed || h.Phase == plan.PhaseRollback:
 		return "" // Release 0.5.0 has not recorded that a rollback was complete.
 	case changed(h.Counts) || changed(h.Nested):
 		return "not rolled back"

@@ -11,9 +11,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
@@ -118,7 +118,7 @@ func (p *progress) run(e runlog.Event) *runProgress {
 
 func keyOf(e runlog.Event) opKey {
 	k := opKey{run: e.RunID, logicalID: e.LogicalID, action: e.Action}
-	if id := e.Subject(); plan.RoleOf(id) != (plan.Role{}) {
+	if id := e.Subject(); !operation.RoleOf(id).Applies() {
 		k.role = id
 	}
 	return k
@@ -131,7 +131,7 @@ func revertsIn(e runlog.Event) (n int) {
 	}
 
 	for _, op := range e.Outline.Operations {
-		if plan.RoleOf(op.ID).Undo {
+		if op.Role().Undo {
 			n++
 		}
 	}
@@ -187,7 +187,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		p.end(e)
 		// This operation deleted the old resources inside a nested stack. Print only "cleaned up", because the nested stack's own progress
 		// lines already list each deleted resource.
-		if e.ChildRun != "" && plan.RoleOf(e.Subject()) == (plan.Role{Old: true}) {
+		if e.ChildRun != "" && operation.RoleOf(e.Subject()).CleansUp() {
 			return p.opLine(e, toneGood, "cleaned up"), true
 		}
 		return p.opLine(e, toneGood, past(e.Action)), true
@@ -209,7 +209,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		p.end(e)
 		// The skipped operation would have deleted the old resource after a replacement. The replacement itself is printed on a separate
 		// line.
-		if plan.RoleOf(e.Subject()).Old {
+		if operation.RoleOf(e.Subject()).Old {
 			return p.opLine(e, toneQuiet, "skipped cleanup"), true
 		}
 		return p.opLine(e, toneQuiet, "skipped"), true

@@ -266,7 +266,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 
 // rolledBack reports whether a deploy failed and then started a rollback.
 func rolledBack(h runlog.Header) bool {
-	return h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback
+	return h.Command == runlog.CommandDeploy && h.Phase == plan.PhaseRollback
 }
 
 // OutcomeLine formats the counts of a stack's run. The counts don't reflect a rollback, so the text mentions one explicitly, as in "rolled

@@ -14,7 +14,7 @@ func TestAFailedTakeoverDoesNotReadAsRolledBack(t *testing.T) {
 		"rolled back after 2 failed":            {Failed: 2},
 	} {
 		h := runlog.Header{
-			Command: runlog.CommandDeploy, Phase: string(plan.PhaseRollback), Rollback: runlog.RollbackComplete, Counts: counts,
+			Command: runlog.CommandDeploy, Phase: plan.PhaseRollback, Rollback: runlog.RollbackComplete, Counts: counts,
 			Unfinished: []runlog.Unstable{{LogicalID: "Service"}},
 		}
 		if got := OutcomeLine(h); got != want {

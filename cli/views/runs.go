@@ -121,7 +121,7 @@ type OperationDocument struct {
 	Operation     string          `json:"operation"`
 	LogicalID     string          `json:"logicalId"`
 	Type          string          `json:"type"`
-	Action        string          `json:"action"`
+	Action        plan.Action     `json:"action"`
 	Status        runlog.OpStatus `json:"status"`
 	Attempt       int             `json:"attempt"`
 	PhysicalID    string          `json:"physicalId,omitempty"`
@@ -156,7 +156,7 @@ func (o OperationDocument) statusWord() string {
 // began.
 type StackRunDocument struct {
 	RunEntry
-	Phase      string              `json:"phase,omitempty"`
+	Phase      plan.Phase          `json:"phase,omitempty"`
 	Operations []OperationDocument `json:"operations"`
 }
 
@@ -315,7 +315,7 @@ func (s *Streams) operations(stack string, list []OperationDocument, withPropert
 		if s.Verbose && name != o.LogicalID {
 			name += " [" + o.LogicalID + "]"
 		}
-		rows = append(rows, []string{"  " + o.statusWord(), o.Action, name, took, o.Type, detail})
+		rows = append(rows, []string{"  " + o.statusWord(), string(o.Action), name, took, o.Type, detail})
 	}
 	if len(rows) > 0 {
 		s.table([]string{"  status", "action", "resource", "took", "type", "detail"}, rows, "action", "resource")

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -63,7 +63,7 @@ func TestTheResultSaysWhetherTheRollbackWasComplete(t *testing.T) {
 
 func TestTheWaitOfARevertIsVisible(t *testing.T) {
 	revert := func(kind runlog.EventType, message string) runlog.Event {
-		e := resource(kind, 3, "Web"+plan.UndoSuffix, "AWS::ECS::Service", "update")
+		e := resource(kind, 3, operation.UndoID("Web"), "AWS::ECS::Service", "update")
 		e.LogicalID = "Web"
 		e.Message = message
 		return e
@@ -71,7 +71,7 @@ func TestTheWaitOfARevertIsVisible(t *testing.T) {
 	planned := runEvent(runlog.Planned, 0, "s1")
 	planned.Total = 1
 	rollback := runEvent(runlog.RollbackStarted, 2, "s1")
-	rollback.Outline = &runlog.Outline{Operations: []runlog.PlannedOp{{ID: "Web" + plan.UndoSuffix}}}
+	rollback.Outline = &runlog.Outline{Operations: []runlog.PlannedOp{{ID: operation.UndoID("Web")}}}
 
 	var out bytes.Buffer
 	v := NewPlain(&out, "Deploying shop", nil)

@@ -313,7 +313,7 @@ func (w *world) deleteOutlivedItsLock(physicalID string) bool {
 	for runID := range w.unlocked {
 		ops, _ := w.log.Ops(context.Background(), runID) // The in-memory store never fails.
 		for _, op := range ops {
-			if op.Code == codes.NotRepeated && op.Action == "delete" && bytes.Contains(op.Before, []byte(strconv.Quote(physicalID))) {
+			if op.Code == codes.NotRepeated && op.Action == "delete" && strings.Contains(op.Before.String(), strconv.Quote(physicalID)) {
 				return true
 			}
 		}

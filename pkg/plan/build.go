@@ -4,37 +4,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/graph"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// OldSuffix ends the ID of an operation that cleans up a replaced resource, as in "Queue.old". UndoSuffix ends the ID of an operation that
-// rolls a change back, as in "Queue.undo".
-const (
-	OldSuffix  = ".old"
-	UndoSuffix = ".undo"
-)
-
-// Role says whether an operation removes an old resource, reverts an earlier operation, or both. The zero value means an ordinary change.
-// It has nothing to do with IAM roles.
-type Role struct {
-	// Old is true if the operation removes a resource that was replaced, or that an earlier run left behind.
-	Old bool
-	// Undo is true if the operation reverts an earlier operation. If Old is true too, the earlier operation replaced a resource, and this one
-	// deletes the replacement.
-	Undo bool
-}
-
-// RoleOf derives the role of an operation from its ID. Journals and events store only the ID, not the whole operation.
-func RoleOf(id string) Role {
-	rest, old := strings.CutSuffix(id, OldSuffix)
-	return Role{Old: old, Undo: strings.HasSuffix(rest, UndoSuffix)}
-}
 
 // Input is what a stack's plan is built from.
 type Input struct {
@@ -101,11 +78,11 @@ func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, res
 			continue
 		}
 		op := Operation{
-			ID: l.LogicalID + ".remnant" + OldSuffix, Kind: KindResource, Phase: PhaseForward, Action: ActionDelete,
+			ID: operation.OldID(l.LogicalID + ".remnant"), Kind: KindResource, Phase: PhaseForward, Action: ActionDelete,
 			LogicalID: l.LogicalID, Type: l.Type, Policy: l.Policy, PhysicalID: l.PhysicalID,
 		}
 		if slices.Contains(ops[i].DependsOn, op.ID) {
-			op.ID = fmt.Sprintf("%s.remnant%d%s", l.LogicalID, len(first)+1, OldSuffix)
+			op.ID = operation.OldID(fmt.Sprintf("%s.remnant%d", l.LogicalID, len(first)+1))
 		}
 		ops[i].DependsOn = append(slices.Clone(ops[i].DependsOn), op.ID)
 		first = append(first, op)
@@ -179,12 +156,12 @@ func cleanup(in Input) []Operation {
 				typ = change.OldType
 			}
 			c.add(Operation{
-				ID: id + OldSuffix, Action: ActionDelete, LogicalID: id, Type: typ,
+				ID: operation.OldID(id), Action: ActionDelete, LogicalID: id, Type: typ,
 				Policy: change.UpdateReplacePolicy, PhysicalID: physicalID(in.Record, id), Speculative: change.Speculative,
 			})
 		case change.Action == diff.ActionUpdate && change.MayReplace && change.UpdateReplacePolicy != "Retain":
 			c.add(Operation{
-				ID: id + OldSuffix, Action: ActionDelete, LogicalID: id, Type: change.Type,
+				ID: operation.OldID(id), Action: ActionDelete, LogicalID: id, Type: change.Type,
 				Policy: change.UpdateReplacePolicy, PhysicalID: physicalID(in.Record, id), Speculative: true,
 			})
 		case change.Action == diff.ActionDelete && len(change.DeletedBefore) == 0:
@@ -195,7 +172,7 @@ func cleanup(in Input) []Operation {
 	ids := make([]string, len(in.Leftovers))
 	for i, l := range in.Leftovers {
 		op := Operation{
-			ID: l.LogicalID + OldSuffix, Action: ActionDelete, LogicalID: l.LogicalID, Type: l.Type,
+			ID: operation.OldID(l.LogicalID), Action: ActionDelete, LogicalID: l.LogicalID, Type: l.Type,
 			Policy: l.Policy, PhysicalID: l.PhysicalID,
 		}
 		if l.Retain {
@@ -203,7 +180,7 @@ func cleanup(in Input) []Operation {
 			op.Retain = true
 		}
 		if c.has(op.ID) {
-			op.ID = fmt.Sprintf("%s.%d%s", l.LogicalID, i+1, OldSuffix)
+			op.ID = operation.OldID(fmt.Sprintf("%s.%d", l.LogicalID, i+1))
 		}
 		c.add(op)
 		ids[i] = op.ID

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -237,7 +238,7 @@ func TestBuildRollback(t *testing.T) {
 		t.Error(err)
 	}
 	for _, op := range undo.Operations {
-		if op.Undoes+UndoSuffix != op.ID {
+		if operation.UndoID(op.Undoes) != op.ID {
 			t.Errorf("%s undoes %s", op.ID, op.Undoes)
 		}
 	}
@@ -349,15 +350,4 @@ func TestPlansRespectTheGraph(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestTheRoleOfAnOperationDerivesFromItsID(t *testing.T) {
-	for id, want := range map[string]Role{
-		"A": {}, "A.old": {Old: true}, "A.2.old": {Old: true}, "A.remnant.old": {Old: true}, "A.undo": {Undo: true}, "A.2.undo": {Undo: true},
-		"A.undo.old": {Old: true, Undo: true}, "asset.old.zip": {}, "undo": {},
-	} {
-		if got := RoleOf(id); got != want {
-			t.Errorf("%s is %+v", id, got)
-		}
-	}
 }

@@ -2,14 +2,10 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 )
-
-// FirstSuffix ends the ID of an operation that deletes a resource in the forward phase, because another change has to wait for that. If the
-// template still has the resource, a create follows. A rollback creates the deleted resource again.
-const FirstSuffix = ".first"
 
 // withEarlyDeletes adds the deletes of the changes with DeletedBefore to the forward operations.
 func withEarlyDeletes(ops []Operation, in Input) []Operation {
@@ -24,7 +20,7 @@ func withEarlyDeletes(ops []Operation, in Input) []Operation {
 		if c.Action == diff.ActionReplace {
 			op.Policy = c.UpdateReplacePolicy
 		}
-		op.ID += FirstSuffix
+		op.ID = operation.FirstID(op.ID)
 		op.Kind = KindResource
 		op.Phase = PhaseForward
 		deletes = append(deletes, op)
@@ -32,22 +28,22 @@ func withEarlyDeletes(ops []Operation, in Input) []Operation {
 	ops = append(deletes, ops...)
 	s := sequenceOf(ops)
 	for _, c := range early {
-		id := c.LogicalID + FirstSuffix
+		id := operation.FirstID(c.LogicalID)
 		s.require(id, c.LogicalID)
 		for _, other := range c.DeletedBefore {
-			s.require(id, other+FirstSuffix)
+			s.require(id, operation.FirstID(other))
 			s.require(id, other)
 		}
 		for _, used := range in.Record.Resources[c.LogicalID].Dependencies {
-			s.require(id, used+FirstSuffix)
+			s.require(id, operation.FirstID(used))
 		}
 	}
 	// A part stays for as long as its whole has to wait for something else.
 	for _, c := range early {
 		if whole := s[c.DeletedBefore[0]]; whole != nil && whole.DeleteFirst {
 			for _, needed := range whole.DependsOn {
-				if !strings.HasSuffix(needed, FirstSuffix) {
-					s.require(needed, c.LogicalID+FirstSuffix)
+				if !operation.RoleOf(needed).First {
+					s.require(needed, operation.FirstID(c.LogicalID))
 				}
 			}
 		}

@@ -16,48 +16,36 @@ package plan
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 )
 
-// OperationKind says what an operation works on.
-type OperationKind string
-
-// The kinds of operation.
-const (
-	KindResource OperationKind = "resource"
-	KindAsset    OperationKind = "asset" // The run log knows it as runlog.AssetOperation.
-	KindStack    OperationKind = "stack"
+// A plan shares these types with the run log. Package operation explains them and their values.
+type (
+	OperationKind = operation.Kind
+	Action        = operation.Action
+	Phase         = operation.Phase
 )
 
-// Action is what an operation does.
-type Action string
-
-// The actions of operations. Two of them change only the state and don't call AWS. ActionForget removes a retained resource from the state.
-// ActionRecord updates something in a resource's state entry, such as its DeletionPolicy.
+// The kinds, the actions and the phases of operations.
 const (
-	ActionCreate Action = "create"
-	ActionUpdate Action = "update"
-	// ActionReplace creates the replacement of a resource. A separate operation in the cleanup phase deletes the old resource.
-	ActionReplace Action = "replace"
-	ActionDelete  Action = "delete"
-	ActionForget  Action = "forget"
-	ActionRecord  Action = "record"
-	ActionPublish Action = "publish"
-	ActionDeploy  Action = "deploy"
-	ActionDestroy Action = "destroy"
-	// ActionRollback reverts the changes that failed runs made to a stack, according to its rollback journal.
-	ActionRollback Action = "rollback"
-)
+	KindResource = operation.KindResource
+	KindAsset    = operation.KindAsset
+	KindStack    = operation.KindStack
 
-// Phase orders the operations of a run. All forward operations run first, then the cleanup operations. A rollback has only the rollback
-// phase.
-type Phase string
+	ActionCreate   = operation.ActionCreate
+	ActionUpdate   = operation.ActionUpdate
+	ActionReplace  = operation.ActionReplace
+	ActionDelete   = operation.ActionDelete
+	ActionForget   = operation.ActionForget
+	ActionRecord   = operation.ActionRecord
+	ActionPublish  = operation.ActionPublish
+	ActionDeploy   = operation.ActionDeploy
+	ActionDestroy  = operation.ActionDestroy
+	ActionRollback = operation.ActionRollback
 
-// These constants are the phases of a plan. The forward phase creates and updates resources, the cleanup phase deletes removed and replaced
-// resources, and the rollback phase reverts earlier operations.
-const (
-	PhaseForward  Phase = "forward"
-	PhaseCleanup  Phase = "cleanup"
-	PhaseRollback Phase = "rollback"
+	PhaseForward  = operation.PhaseForward
+	PhaseCleanup  = operation.PhaseCleanup
+	PhaseRollback = operation.PhaseRollback
 )
 
 // Operation is one step of a plan.
@@ -114,6 +102,9 @@ type Operation struct {
 	// stack, and ChildRun is that run's ID.
 	ChildRun string `json:"childRun,omitempty"`
 }
+
+// Role returns what the operation is for.
+func (op Operation) Role() operation.Role { return operation.RoleOf(op.ID) }
 
 // Plan lists the operations of one run and their dependencies. It is stored as plan.json and never changes.
 type Plan struct {

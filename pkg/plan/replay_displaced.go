@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
@@ -58,7 +59,7 @@ func (r *replay) removeDisplaced(segment int, op state.CompletedOperation, faile
 		policy = "Retain"
 	}
 	removal := asReplacementRemoval(Operation{
-		ID: r.id(id) + OldSuffix, Kind: KindResource, Phase: PhaseRollback, LogicalID: id, Type: l.Type, PhysicalID: l.PhysicalID,
+		ID: operation.OldID(r.id(id)), Kind: KindResource, Phase: PhaseRollback, LogicalID: id, Type: l.Type, PhysicalID: l.PhysicalID,
 	}, policy)
 	r.reverts = append(r.reverts, &revertGroup{node: id, segment: segment, oldest: segment, newest: segment, ops: []Operation{removal}})
 

@@ -2,8 +2,8 @@ package plan
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -61,7 +61,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 		if op.Phase == PhaseForward && op.Action != ActionDelete {
 			changed[op.ID] = true
 		}
-		if strings.HasSuffix(op.ID, FirstSuffix) {
+		if op.Role().First {
 			changed[op.LogicalID] = true
 		}
 	}
@@ -69,13 +69,13 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 	var undos []*revertGroup
 	for _, op := range slices.Backward(p.Operations) {
 		o := done[op.ID]
-		if strings.HasSuffix(op.ID, FirstSuffix) && o.Succeeded {
+		if op.Role().First && o.Succeeded {
 			if o.Stateful {
 				undo.Irreversible = append(undo.Irreversible, emptied(op.ID, op.LogicalID))
 			}
 			undos = append(undos, restoration(op, o, done[op.LogicalID]))
 		}
-		if !changed[op.ID] || done[op.ID+FirstSuffix].Succeeded {
+		if !changed[op.ID] || done[operation.FirstID(op.ID)].Succeeded {
 			continue
 		}
 		old := oldExists
@@ -84,14 +84,14 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			old = oldMissing
 		case op.Action == ActionReplace && op.DeleteFirst:
 			old = oldConflicts
-		case op.Action == ActionReplace && (done[op.LogicalID+OldSuffix].Succeeded || o.SameHiddenSlots || overwrites(o.Entries[1], o.Entries[0])):
+		case op.Action == ActionReplace && (done[operation.OldID(op.LogicalID)].Succeeded || o.SameHiddenSlots || overwrites(o.Entries[1], o.Entries[0])):
 			old = oldGone
 		}
 		if old != oldExists && o.Stateful {
 			undo.Irreversible = append(undo.Irreversible, emptied(op.ID, op.LogicalID))
 		}
 		undos = append(undos, &revertGroup{
-			node: op.ID, ops: revertOperations(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), allowsDependencyDeletes: !o.Succeeded && !o.Gone,
+			node: op.ID, ops: revertOperations(op, operation.UndoID(op.ID), old, o.UpdateReplacePolicy), allowsDependencyDeletes: !o.Succeeded && !o.Gone,
 			uses: dependenciesOf(o.Entries[:]...), from: o.Entries[1], to: o.Entries[0],
 		})
 	}
@@ -116,7 +116,7 @@ func overwrites(replacement, old *state.Resource) bool {
 func restoration(early Operation, deleted, created Outcome) *revertGroup {
 	early.Action = ActionReplace
 	u := &revertGroup{
-		node: early.LogicalID, ops: revertOperations(early, early.ID+UndoSuffix, oldMissing, ""),
+		node: early.LogicalID, ops: revertOperations(early, operation.UndoID(early.ID), oldMissing, ""),
 		restores: true, uses: dependenciesOf(deleted.Entries[0], created.Entries[1]), from: created.Entries[1], to: deleted.Entries[0],
 	}
 	if created.Succeeded {
@@ -124,7 +124,7 @@ func restoration(early Operation, deleted, created Outcome) *revertGroup {
 		if after := created.Entries[1]; after != nil {
 			create.Type = after.ResourceType
 		}
-		u.clears = &revertOperations(create, create.ID+UndoSuffix, oldExists, "")[0]
+		u.clears = &revertOperations(create, operation.UndoID(create.ID), oldExists, "")[0]
 	}
 	return u
 }
@@ -193,7 +193,7 @@ func revertOperations(op Operation, id string, old oldStatus, replacePolicy stri
 		back.DeleteFirst = true
 	case old == oldGone:
 		removal := asReplacementRemoval(back, replacePolicy)
-		removal.ID = id + OldSuffix
+		removal.ID = operation.OldID(id)
 		removal.Undoes = ""
 		return []Operation{back, removal}
 	default:

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -57,11 +58,11 @@ func wavesOf(t *testing.T, p Plan, failing string) string {
 	for w := NewOrder(p).Next(ended, Options{KeepGoing: true}); !w.Done; w = NewOrder(p).Next(ended, Options{KeepGoing: true}) {
 		for _, id := range w.Start {
 			ended[id] = OpState{Status: StatusSucceeded}
-			if id == failing+UndoSuffix {
+			if id == operation.UndoID(failing) {
 				ended[id] = OpState{Status: StatusFailed}
 			}
 		}
-		waves = append(waves, strings.ReplaceAll(strings.Join(slices.Sorted(slices.Values(w.Start)), " "), UndoSuffix, ""))
+		waves = append(waves, strings.ReplaceAll(strings.Join(slices.Sorted(slices.Values(w.Start)), " "), ".undo", ""))
 	}
 	return strings.Join(waves, ", ")
 }

@@ -11,6 +11,10 @@ package state
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // SchemaVersion is the lowest version of state.json that Slipway writes. Slipway reads versions 1 to NewestVersion.
@@ -86,6 +90,32 @@ type Resource struct {
 	NoEchoAttributeNames []string
 	Extensions           ResourceExtensions
 	Extra                map[string]json.RawMessage
+}
+
+// Clone returns a copy of a decoded entry that shares nothing with it. It returns nil if r is nil.
+func (r *Resource) Clone() *Resource {
+	if r == nil {
+		return nil
+	}
+
+	c := *r
+	c.Properties = format.Clone(r.Properties)
+	c.ObservedProperties = format.Clone(r.ObservedProperties)
+	c.Attributes = format.Clone(r.Attributes)
+	c.Metadata = format.Clone(r.Metadata)
+	c.Dependencies = slices.Clone(r.Dependencies)
+	c.UnsettledProperties = slices.Clone(r.UnsettledProperties)
+	c.NoEchoAttributeNames = slices.Clone(r.NoEchoAttributeNames)
+
+	c.NoEchoLeaves = slices.Clone(r.NoEchoLeaves)
+	for i, leaf := range c.NoEchoLeaves {
+		c.NoEchoLeaves[i] = slices.Clone(leaf)
+	}
+	c.Extra = maps.Clone(r.Extra)
+	for key, value := range c.Extra {
+		c.Extra[key] = slices.Clone(value)
+	}
+	return &c
 }
 
 // Import is one Fn::ImportValue that the stack's last deploy has read.

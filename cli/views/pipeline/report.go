@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -146,7 +147,7 @@ func (s *step) skipped() bool { return s.Type == runlog.OpSkip || s.Type == runl
 // the same in every deploy.
 func (s *step) name() string {
 	name := s.Action + " " + s.Label(s.LogicalID)
-	role := plan.RoleOf(s.Subject())
+	role := operation.RoleOf(s.Subject())
 	if role.Old {
 		name += " (replaced)"
 	}

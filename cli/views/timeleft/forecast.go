@@ -114,7 +114,7 @@ func (f *Forecast) expect(op Operation, planned []runlog.PlannedOp) {
 	for _, p := range planned {
 		op.LogicalID = p.LogicalID
 		op.Type = p.Type
-		op.Action = p.Action
+		op.Action = string(p.Action)
 		if _, known := f.left[op]; !known && !f.ended[op] {
 			f.await(op, time.Time{})
 		}

@@ -57,7 +57,7 @@ func (e *Engine) repeatDecision(ctx context.Context, h runlog.Header, stored sch
 		return stored.Step, nil
 	}
 	h.Decision = stored.Decision
-	h.Phase = string(stored.Phase)
+	h.Phase = stored.Phase
 	h.Waves = stored.Waves
 	if _, err := e.runs().UpdateHeader(ctx, h); err != nil && !errors.Is(err, runlog.ErrConflict) {
 		return step.Step{}, fmt.Errorf("updating the header of run %s: %w", h.RunID, err)
@@ -90,7 +90,7 @@ func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, next ste
 	if err != nil {
 		return step.Step{}, err
 	}
-	t.Header.Decision, t.Header.Phase, t.Header.Waves = t.Number, string(t.Decision.Phase), t.Decision.Waves
+	t.Header.Decision, t.Header.Phase, t.Header.Waves = t.Number, t.Decision.Phase, t.Decision.Waves
 	stored, err := e.runs().UpdateHeader(ctx, t.Header)
 	switch {
 	case errors.Is(err, runlog.ErrConflict):
@@ -134,7 +134,7 @@ func historyOfRetries(t *scheduler.Turn, retries int) int {
 	for _, it := range t.Last.Step.Items {
 		switch {
 		case !t.Throttled[it.Op]:
-		case it.Kind == string(plan.KindStack), slices.Contains(t.Unavailable, it.Op):
+		case it.Kind == plan.KindStack, slices.Contains(t.Unavailable, it.Op):
 			tries += ofStack
 		default:
 			tries += ofFunction

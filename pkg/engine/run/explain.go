@@ -76,7 +76,7 @@ func (e *Engine) causeOf(ctx context.Context, h runlog.Header) (failureCause, er
 	case op.OpID == "":
 		return c.withDiagnostics(h), nil
 	}
-	c.subject = op.Kind + " " + op.LogicalID
+	c.subject = string(op.Kind) + " " + op.LogicalID
 	c.code = cmp.Or(op.Error.Code, string(op.Error.Kind))
 	if op.ChildRun == "" {
 		return c, nil

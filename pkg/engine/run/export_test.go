@@ -14,7 +14,7 @@ import (
 // ThrottlePause is the pause after the nth throttled attempt at a creation, nothing else being known.
 func ThrottlePause(runID, opID string, n int) time.Duration {
 	op := runlog.Op{
-		Status: runlog.OpFailed, Attempt: n, Token: runstore.IdempotencyToken(runID, opID, string(plan.ActionCreate), n), Error: &runlog.OpError{Kind: provider.KindThrottled},
+		Status: runlog.OpFailed, Attempt: n, Token: runstore.IdempotencyToken(runID, opID, plan.ActionCreate, n), Error: &runlog.OpError{Kind: provider.KindThrottled},
 	}
 	return retry.At(op, func(pause time.Duration) time.Duration { return pause }).Sub(op.FinishedAt)
 }

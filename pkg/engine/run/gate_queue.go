@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -71,7 +72,8 @@ func sizesOf(p plan.Plan, byRun map[string]int) map[string]int {
 		if op.Kind != plan.KindStack {
 			continue
 		}
-		if size := cmp.Or(byRun[op.ChildRun], sizes[strings.TrimSuffix(op.ID, plan.OldSuffix)]); size > 0 {
+		stack, _ := operation.CutOld(op.ID)
+		if size := cmp.Or(byRun[op.ChildRun], sizes[stack]); size > 0 {
 			sizes[op.ID] = size
 		}
 	}

@@ -130,7 +130,7 @@ func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.R
 	if h.StartedAt.IsZero() {
 		h.StartedAt = h.FinishedAt
 	}
-	if h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback {
+	if h.Command == runlog.CommandDeploy && h.Phase == plan.PhaseRollback {
 		h.Rollback = cmp.Or(h.Rollback, runlog.RollbackIncomplete) // It was cancelled or interrupted, or has not reverted everything.
 	}
 	if h.Failure == nil && result == runlog.ResultFailed {

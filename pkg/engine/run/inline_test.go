@@ -15,7 +15,7 @@ func TestAnOperationHasThePhysicalIDOfTheCurrentResource(t *testing.T) {
 		id            string
 	}{{a, b, "b"}, {a, nil, "a"}, {nil, b, "b"}, {nil, nil, ""}} {
 		var op runlog.Op
-		if err := workingstate.SetRecords(&op, c.before, c.after); err != nil || op.PhysicalID != c.id || (len(op.Before) > 0) != (c.before != nil) || (len(op.After) > 0) != (c.after != nil) {
+		if err := workingstate.SetRecords(&op, c.before, c.after); err != nil || op.PhysicalID != c.id || (!op.Before.IsZero()) != (c.before != nil) || (!op.After.IsZero()) != (c.after != nil) {
 			t.Errorf("got %+v, %v, want the given entries and the physical ID %q", op, err, c.id)
 		}
 	}

@@ -204,7 +204,7 @@ func (m *machine) item(it step.Item) error {
 		case "resource":
 			err = m.w.call(m.w.engine.HandleProvisioner, run.ProvisionInput{
 				RunID: m.wave.RunID, Wave: m.wave.Wave, Epoch: m.wave.Epoch, Slice: m.wave.Slice, Op: it.Op,
-				LogicalID: it.LogicalID, Type: it.Type, Action: it.Action,
+				LogicalID: it.LogicalID, Type: it.Type, Action: string(it.Action),
 			}, &status)
 		case "asset":
 			err = m.w.call(m.w.engine.HandlePublisher, run.PublishInput{RunID: m.runID, Wave: m.wave.Wave, Epoch: m.wave.Epoch, Op: it.Op}, &status)

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -23,7 +24,7 @@ type provisioned struct {
 type provisionedResource struct {
 	LogicalID string          `json:"logicalId"`
 	Type      string          `json:"type"`
-	Action    string          `json:"action"`
+	Action    plan.Action     `json:"action"`
 	Status    runlog.OpStatus `json:"status"`
 	ErrorCode string          `json:"errorCode,omitempty"`
 }

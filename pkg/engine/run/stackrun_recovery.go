@@ -187,9 +187,9 @@ func (e stackRun) stopNested(ctx context.Context, h runlog.Header, ops map[strin
 // createdWithoutResponse reports whether a create has timed out before it learned its resource's ID. A create that has timed out while it
 // waited for stability has removed its resource, or has recorded it.
 func createdWithoutResponse(op runlog.Op) bool {
-	creates := op.Action == string(plan.ActionCreate) || op.Action == string(plan.ActionReplace)
+	creates := op.Action == plan.ActionCreate || op.Action == plan.ActionReplace
 	timedOut := op.Status == runlog.OpFailed && op.Error != nil && op.Error.Kind == provider.KindTimeout
-	if !creates || !timedOut || op.NoEffect || op.After != nil {
+	if !creates || !timedOut || op.NoEffect || !op.After.IsZero() {
 		return false
 	}
 	return op.Doubts > 0 || provider.IsCustom(op.Type)
@@ -209,7 +209,7 @@ func mayBeLeft(op runlog.Op) string {
 	switch {
 	case op.Leaves != "":
 		return "the account may still have " + op.Leaves
-	case op.Action == string(plan.ActionCreate) || op.Action == string(plan.ActionReplace):
+	case op.Action == plan.ActionCreate || op.Action == plan.ActionReplace:
 		return "the account may have a new " + op.Type + " that the state lacks, and the next deploy sends a new request"
 	}
 	return ""

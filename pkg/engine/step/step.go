@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 )
 
 // Kind tells the state machine what to do next.
@@ -64,11 +65,11 @@ type Polling struct {
 
 // Item is one operation of a wave as the state machine sees it. The Step Functions console shows it as a Map item.
 type Item struct {
-	Kind      string `json:"kind"`
-	Op        string `json:"op"`
-	LogicalID string `json:"logicalId"`
-	Type      string `json:"type"`
-	Action    string `json:"action"`
+	Kind      operation.Kind   `json:"kind"`
+	Op        string           `json:"op"`
+	LogicalID string           `json:"logicalId"`
+	Type      string           `json:"type"`
+	Action    operation.Action `json:"action"`
 	// Execution and ChildRun are set only for a stack operation.
 	Execution string `json:"execution,omitempty"`
 	ChildRun  string `json:"childRun,omitempty"`

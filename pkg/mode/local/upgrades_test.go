@@ -161,7 +161,7 @@ func lostSince(t *testing.T, p *Plane, before map[string]*state.Resource, deploy
 	replaced := map[string]bool{}
 	for _, h := range must(p.Log().ListRuns(t.Context(), runlog.Filter{Root: deployment}))(t) {
 		for _, op := range must(p.Log().Ops(t.Context(), h.RunID))(t) {
-			if op.Action == string(plan.ActionReplace) && op.Status == runlog.OpSucceeded {
+			if op.Action == plan.ActionReplace && op.Status == runlog.OpSucceeded {
 				replaced[h.Stack.Name+"/"+op.LogicalID] = true
 			}
 		}

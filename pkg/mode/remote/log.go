@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -85,7 +86,7 @@ func (f callerLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 		id := operationOf(e)
 		op := ops[id]
 		if op == nil {
-			op = &runlog.Op{OpID: id, LogicalID: e.LogicalID, Type: e.ResourceType, Action: e.Action, StartedAt: e.Time}
+			op = &runlog.Op{OpID: id, LogicalID: e.LogicalID, Type: e.ResourceType, Action: plan.Action(e.Action), StartedAt: e.Time}
 			ops[id] = op
 		}
 		if e.Attempt < op.Attempt || op.Status.Ended() && e.Attempt == op.Attempt {

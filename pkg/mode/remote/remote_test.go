@@ -90,7 +90,7 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 			t.Errorf("somebody else gets the outputs %v, %v", out, err)
 		}
 		ops, err := p.Log().Ops(w.ctx, c.RunID)
-		if err != nil || len(ops) != 2 || ops[0].LogicalID != "Topic" || ops[0].Status != runlog.OpSucceeded || ops[0].PhysicalID == "" || ops[0].Before != nil {
+		if err != nil || len(ops) != 2 || ops[0].LogicalID != "Topic" || ops[0].Status != runlog.OpSucceeded || ops[0].PhysicalID == "" || !ops[0].Before.IsZero() {
 			t.Errorf("the operations are %+v, %v", ops, err)
 		}
 	}

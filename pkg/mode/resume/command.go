@@ -140,7 +140,7 @@ func (c *Command) conclude(ctx context.Context) (ended bool, err error) {
 			return false, err
 		}
 		c.dropRecreated(h, ops)
-		ended = ended || (h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback)
+		ended = ended || (h.Command == runlog.CommandDeploy && h.Phase == plan.PhaseRollback)
 	}
 	c.interrupted = append(c.interrupted, runs...)
 	return ended, nil
@@ -152,7 +152,7 @@ func (c *Command) dropRecreated(h runlog.Header, ops []runlog.Op) {
 	options.RecreateVia = maps.Clone(options.RecreateVia)
 	options.Recreate = slices.Clone(options.Recreate)
 	for _, op := range ops {
-		creates := op.Action == string(plan.ActionReplace) || op.Action == string(plan.ActionCreate)
+		creates := op.Action == plan.ActionReplace || op.Action == plan.ActionCreate
 		if creates && op.Status == runlog.OpSucceeded {
 			address := strings.Join(append(strings.Split(h.Stack.Name, "~")[1:], op.LogicalID), "/")
 			delete(options.RecreateVia, address)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -84,13 +85,13 @@ func (e Effects) OfOutputs(ctx context.Context, run *timeline.Run) (Effect, erro
 // undo returns the operation that rolls another one back, or nil. In a nested stack, that is the parent's operation if it has succeeded,
 // and otherwise one of the run that the parent's operation has started.
 func (e Effects) undo(ctx context.Context, run *timeline.Run, op *timeline.Op) (*timeline.Op, error) {
-	own := run.Op(op.ID + plan.UndoSuffix)
+	own := run.Op(operation.UndoID(op.ID))
 	if own != nil && own.Status == timeline.Succeeded {
 		return own, nil
 	}
 
 	// No rollback restores what a cleanup has deleted.
-	if op.Action == string(plan.ActionDelete) && plan.Phase(op.Phase) == plan.PhaseCleanup {
+	if op.Action == plan.ActionDelete && op.Phase == plan.PhaseCleanup {
 		return nil, nil
 	}
 
@@ -105,7 +106,7 @@ func (e Effects) undo(ctx context.Context, run *timeline.Run, op *timeline.Op) (
 	if reverting == nil {
 		return own, err
 	}
-	return reverting.Op(op.LogicalID + plan.UndoSuffix), nil
+	return reverting.Op(operation.UndoID(op.LogicalID)), nil
 }
 
 // undoOfStack returns the operation that rolls back the whole run of a nested stack, or nil.

@@ -171,7 +171,7 @@ func (s *search) addOperations(ctx context.Context, found map[string][]Resource)
 				return err
 			}
 			found[run.RunID] = append(found[run.RunID], Resource{
-				LogicalID: op.LogicalID, ConstructPath: cmp.Or(op.ConstructPath, m.path), Action: op.Action, Properties: PropertiesOf(op), Effect: effect,
+				LogicalID: op.LogicalID, ConstructPath: cmp.Or(op.ConstructPath, m.path), Action: string(op.Action), Properties: PropertiesOf(op), Effect: effect,
 			})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -71,17 +72,18 @@ func ResolvesDrift(op *timeline.Op) bool {
 
 // isPartOfAnother reports whether an operation reverts another one of the same run, or deletes the old resource of its replacement.
 func isPartOfAnother(run *timeline.Run, op *timeline.Op) bool {
-	if role := plan.RoleOf(op.ID); role.Undo {
+	if role := op.Role(); role.Undo {
 		return role.Old || run.Command != runlog.CommandRollback
 	}
-	suffix := strings.TrimPrefix(op.ID, op.LogicalID)
-	return (suffix == plan.OldSuffix || suffix == plan.FirstSuffix) && run.Op(op.LogicalID) != nil
+
+	deletesOld := op.ID == operation.OldID(op.LogicalID) || op.ID == operation.FirstID(op.LogicalID)
+	return deletesOld && run.Op(op.LogicalID) != nil
 }
 
 // changeOf describes an operation that has no stored values.
 func changeOf(op *timeline.Op) diff.Change {
 	c := diff.Change{LogicalID: op.LogicalID, Type: op.Type, Action: diff.Action(op.Action)}
-	switch plan.Action(op.Action) {
+	switch op.Action {
 	case plan.ActionForget:
 		c.Action = diff.ActionDelete
 		c.Retain = true
@@ -89,7 +91,7 @@ func changeOf(op *timeline.Op) diff.Change {
 		c.Action = diff.ActionNone
 		c.RecordOnly = true
 	}
-	if plan.RoleOf(op.ID).Old {
+	if op.Role().Old {
 		c.Leftover = op.PhysicalID
 	}
 	return c

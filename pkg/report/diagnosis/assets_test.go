@@ -22,7 +22,7 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 	publishing := func(code, message string) func(*timeline.Run) {
 		return func(r *timeline.Run) {
 			op := &timeline.Op{Status: timeline.Failed, End: 1, Code: code, Error: &runlog.OpError{Kind: provider.KindFailed, Message: message}}
-			op.Action = string(plan.ActionPublish)
+			op.Action = plan.ActionPublish
 			r.Ops = []*timeline.Op{op}
 		}
 	}

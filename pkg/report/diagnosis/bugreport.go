@@ -37,11 +37,11 @@ type BugReport struct {
 
 // SharedCause is the part of a Cause that may be shared.
 type SharedCause struct {
-	Kind   string `json:"kind"`
-	Region string `json:"region,omitempty"`
-	Type   string `json:"type,omitempty"`
-	Action string `json:"action,omitempty"`
-	Phase  string `json:"phase,omitempty"`
+	Kind   string      `json:"kind"`
+	Region string      `json:"region,omitempty"`
+	Type   string      `json:"type,omitempty"`
+	Action plan.Action `json:"action,omitempty"`
+	Phase  plan.Phase  `json:"phase,omitempty"`
 	// ErrorKind is Slipway's classification of the error from AWS.
 	ErrorKind provider.Kind `json:"errorKind,omitempty"`
 	// Code is the error code from AWS, or else the code of Slipway's diagnostic.
@@ -86,7 +86,7 @@ func sharedCause(r *timeline.Run, cause Cause) SharedCause {
 		out.Action = op.Action
 		out.Phase = op.Phase
 	}
-	if cause.Type != "" && out.Action != string(plan.ActionPublish) {
+	if cause.Type != "" && out.Action != plan.ActionPublish {
 		out.Type = sharedType(cause.Type)
 	}
 	for _, request := range cause.Requests {

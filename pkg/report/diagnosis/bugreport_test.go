@@ -126,7 +126,7 @@ func TestABugReportOfADeployHasNoParameterSecretOrAccount(t *testing.T) {
 		events := timeline.New(id)
 		check(t, events.Refresh(t.Context(), plane.Log()))
 		root := p.shared(t, events).Causes[0]
-		got := strings.Join([]string{root.Kind, root.Type, root.Action, root.Code}, " ")
+		got := strings.Join([]string{root.Kind, root.Type, string(root.Action), root.Code}, " ")
 		if !strings.HasPrefix(got, c.want) || root.Code == "" || (len(root.Requests) > 0) != (c.resource == queue) {
 			t.Errorf("got the root cause %+v, want %s", root, c.want)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -171,7 +172,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	switch {
 	case op.End == 0:
 		verb = "still trying to"
-	case op.Phase == string(plan.PhaseRollback):
+	case op.Phase == plan.PhaseRollback:
 		verb, next = "the rollback could not", rd.onStack("rollback", r.Stack)
 	}
 	if top.Result == "" && !top.Abandoned {
@@ -298,13 +299,13 @@ func aftermath(r *timeline.Run, stack string) string {
 	// cleanups.
 	partOfUnfinished := map[string]bool{}
 	for _, op := range r.Ops {
-		if op.Status != timeline.Succeeded && (op.Action == string(plan.ActionReplace) || r.Kind == runlog.KindDeployment) {
-			partOfUnfinished[op.ID+plan.OldSuffix] = true
+		if op.Status != timeline.Succeeded && (op.Action == plan.ActionReplace || r.Kind == runlog.KindDeployment) {
+			partOfUnfinished[operation.OldID(op.ID)] = true
 		}
 	}
 	for _, op := range r.Ops {
 		switch {
-		case op.Phase == string(plan.PhaseRollback) && r.Command != runlog.CommandRollback:
+		case op.Phase == plan.PhaseRollback && r.Command != runlog.CommandRollback:
 			undos++
 			if op.Status == timeline.Succeeded {
 				undone++

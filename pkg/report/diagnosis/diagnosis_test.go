@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -178,7 +179,7 @@ func TestSuggestedCommandsAreQuotedForTheShell(t *testing.T) {
 
 func TestTheCleanupAfterAFailureIsNotCountedAsSkipped(t *testing.T) {
 	op := func(id, action string, status timeline.Status) *timeline.Op {
-		return &timeline.Op{PlannedOp: runlog.PlannedOp{ID: id, Action: action}, Name: id, Status: status}
+		return &timeline.Op{PlannedOp: runlog.PlannedOp{ID: id, Action: plan.Action(action)}, Name: id, Status: status}
 	}
 	r := &timeline.Run{Header: runlog.Header{Kind: runlog.KindStack, Result: runlog.ResultFailed}, Ops: []*timeline.Op{
 		op("A", "replace", timeline.Failed), op("A.old", "delete", timeline.Skipped),

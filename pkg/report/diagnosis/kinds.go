@@ -47,7 +47,7 @@ var (
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	e := op.Error
 	region := r.Stack.Region
-	if f, ok := assetStorage(op.Code, e.Message); ok && op.Action == string(plan.ActionPublish) {
+	if f, ok := assetStorage(op.Code, e.Message); ok && op.Action == plan.ActionPublish {
 		return f
 	}
 	usual, known := byKind[e.Kind]
@@ -79,7 +79,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{"handler-silent", "its handler never responded",
 			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3. " +
 				"A policy with aws:SourceIp or aws:SourceVpce, or that of an S3 endpoint, can block the response.", rd.handlerLog(r, op)}
-	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed && op.Action == string(plan.ActionDelete):
+	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed && op.Action == plan.ActionDelete:
 		return finding{"handler", "its handler has failed", "Read the handler's log.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
@@ -91,10 +91,10 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{kind: "quota", why: "the account allows a function less memory", advice: MemoryAdvice(r.Stack.Name, e.Message)}
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
 		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
-	case e.Kind == provider.KindAlreadyExists && (op.Action == string(plan.ActionReplace) || op.Action == string(plan.ActionUpdate)):
+	case e.Kind == provider.KindAlreadyExists && (op.Action == plan.ActionReplace || op.Action == plan.ActionUpdate):
 		// The stack already has a resource under this logical ID, so it can't import one. The type may require the name.
 		f.advice = "Choose another name."
-	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
+	case e.Kind == provider.KindNotFound && op.Action == plan.ActionUpdate:
 		f.commands = []string{rd.onStack("drift", r.Stack)}
 	case !known:
 		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
@@ -108,7 +108,7 @@ func withWayOut(f finding, r *timeline.Run, op *timeline.Op) finding {
 		switch {
 		case d.Code == codes.ResourceDeleted && d.LogicalID == op.LogicalID:
 			return finding{kind: "missing", why: d.Summary, advice: d.Next}
-		case d.Code == codes.DeleteFailed && op.Action == string(plan.ActionDelete):
+		case d.Code == codes.DeleteFailed && op.Action == plan.ActionDelete:
 			f.advice += " " + d.Next
 		}
 	}

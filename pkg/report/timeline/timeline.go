@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -143,8 +144,8 @@ func (c *Timeline) changed(r *Run, id string) *Op {
 	if op == nil {
 		op = &Op{PlannedOp: runlog.PlannedOp{ID: id}, Run: r.RunID, Status: Pending}
 		// The ID shows whether the operation is part of a rollback. Earlier releases did not record that in the plan's Phase field.
-		if plan.RoleOf(id).Undo {
-			op.Phase = string(plan.PhaseRollback)
+		if operation.RoleOf(id).Undo {
+			op.Phase = plan.PhaseRollback
 		}
 		r.byID[id] = op
 		r.Ops = append(r.Ops, op)
@@ -220,7 +221,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	}
 	op.LogicalID = e.LogicalID
 	op.Type = e.ResourceType
-	op.Action = e.Action
+	op.Action = plan.Action(e.Action)
 	op.Origin = cmp.Or(e.Origin, op.Origin)
 	op.PhysicalID = cmp.Or(e.PhysicalID, op.PhysicalID)
 	op.Child = cmp.Or(e.ChildRun, op.Child)

@@ -5,13 +5,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 )
 
 // Decode fills in the fields that earlier releases did not store, so that no reader of the run log has to know those releases. Releases up
 // to 0.5.0 stored no codes and no outcome of a rollback, and 0.3.0 did not say what a run waits for.
-
-// rollbackPhase is the value of Header.Phase during and after a rollback.
-const rollbackPhase = "rollback"
 
 func (h *Header) fillIn() {
 	h.Failure.fillIn()
@@ -27,7 +25,7 @@ func (h *Header) fillIn() {
 	}
 
 	// No rollback is ever assumed to be complete, because a rollout relies on that outcome.
-	rolledBack := h.Command == CommandDeploy && h.Phase == rollbackPhase && h.Result != ""
+	rolledBack := h.Command == CommandDeploy && h.Phase == operation.PhaseRollback && h.Result != ""
 	if rolledBack && h.Rollback == "" && h.mayHaveLeftChanges() {
 		h.Rollback = RollbackIncomplete
 	}

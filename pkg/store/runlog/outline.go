@@ -1,6 +1,9 @@
 package runlog
 
-import "github.com/slipway-cdk/slipway/pkg/lib/construct"
+import (
+	"github.com/slipway-cdk/slipway/pkg/lib/construct"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
+)
 
 // PlannedMore carries the rest of an Outline that is too long for one event.
 const PlannedMore EventType = "PLANNED_MORE"
@@ -17,15 +20,18 @@ type Outline struct {
 // PlannedOp is one operation of an Outline.
 type PlannedOp struct {
 	// ID is the Subject of the operation's events.
-	ID        string `json:"id"`
-	LogicalID string `json:"logicalId"`
-	Type      string `json:"type,omitempty"`
-	Action    string `json:"action"`
+	ID        string           `json:"id"`
+	LogicalID string           `json:"logicalId"`
+	Type      string           `json:"type,omitempty"`
+	Action    operation.Action `json:"action"`
 	// Phase is forward, cleanup or rollback.
-	Phase string `json:"phase"`
+	Phase operation.Phase `json:"phase"`
 	construct.Origin
 	// After lists the operations that this operation waits for.
 	After []string `json:"after,omitempty"`
 	// Properties are the names of the resource's properties that change.
 	Properties []string `json:"properties,omitempty"`
 }
+
+// Role returns what the operation is for.
+func (op PlannedOp) Role() operation.Role { return operation.RoleOf(op.ID) }

@@ -29,6 +29,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -99,9 +100,6 @@ const (
 	KindStack      Kind = "stack"
 	KindDeployment Kind = "deployment"
 )
-
-// AssetOperation is the stored Op.Kind of an operation that publishes an asset.
-const AssetOperation = "asset"
 
 // Counts says how many resources a run has handled, by outcome.
 type Counts struct {
@@ -202,7 +200,7 @@ type Header struct {
 	// further data about the stack, such as its account and parameters.
 	SidecarETag string `json:"sidecarEtag,omitempty"`
 	// Phase is the engine's current phase: forward, cleanup or rollback.
-	Phase string `json:"phase,omitempty"`
+	Phase operation.Phase `json:"phase,omitempty"`
 	// Rollback says how the automatic rollback of a deploy has ended. It is empty if there was none. A rollback of release 0.5.0 or
 	// earlier is never known to be complete, so its outcome is empty or incomplete.
 	Rollback Rollback `json:"rollback,omitempty"`
@@ -312,21 +310,21 @@ type OpError struct {
 //   - OnlyReads is true only with RUNNING, after the last write. A stopping run then waits three more seconds for a create or an update.
 //   - Leaves is set while the operation spreads a version. With SUCCEEDED and StoppingSince, the version was spread despite the stop.
 type Op struct {
-	OpID      string   `json:"opId"`
-	Kind      string   `json:"kind"`   // a plan.OperationKind value
-	Action    string   `json:"action"` // a plan.Action value
-	LogicalID string   `json:"logicalId"`
-	Type      string   `json:"type,omitempty"`
-	Attempt   int      `json:"attempt"`
-	Token     string   `json:"token"`
-	Epoch     int      `json:"epoch"`
-	Wave      int      `json:"wave"`
-	Status    OpStatus `json:"status"`
-	Lease     Lease    `json:"lease,omitzero"`
+	OpID      string           `json:"opId"`
+	Kind      operation.Kind   `json:"kind"`
+	Action    operation.Action `json:"action"`
+	LogicalID string           `json:"logicalId"`
+	Type      string           `json:"type,omitempty"`
+	Attempt   int              `json:"attempt"`
+	Token     string           `json:"token"`
+	Epoch     int              `json:"epoch"`
+	Wave      int              `json:"wave"`
+	Status    OpStatus         `json:"status"`
+	Lease     Lease            `json:"lease,omitzero"`
 	// Before is the resource's state entry before the operation started. It is absent if the resource had no entry.
-	Before json.RawMessage `json:"before,omitempty"`
+	Before Entry `json:"before,omitzero"`
 	// After is the resource's state entry after the operation. It is absent if the resource was deleted.
-	After json.RawMessage `json:"after,omitempty"`
+	After Entry `json:"after,omitzero"`
 	// Masked holds a keyed digest of each secret that is redacted in Op.After, by property path. If an update failed, it has the digests of
 	// the secrets that the update tried to change. The digests are later saved in the sidecar, a file that accompanies the stack's state.
 	Masked map[string]string `json:"masked,omitempty"`
@@ -410,6 +408,9 @@ type Op struct {
 
 	Version int64 `json:"-"`
 }
+
+// Role returns what the operation is for.
+func (op Op) Role() operation.Role { return operation.RoleOf(op.OpID) }
 
 // Unsent says why a resource that refers to a recreated one was not written again.
 type Unsent struct {

@@ -84,7 +84,7 @@ func addOrigins(ctx context.Context, log Log, runID string, list []Wait) {
 // Name names the operation, such as "the update of Shop/Web (AWS::ECS::Service)".
 func (w Wait) Name() string {
 	resource := addrs.Of(w.Stack).Address(addrs.Resource{Stack: w.Stack, LogicalID: w.LogicalID, Path: w.Origin.ConstructPath})
-	return "the " + w.Action + " of " + resource + " (" + w.Type + ")"
+	return "the " + string(w.Action) + " of " + resource + " (" + w.Type + ")"
 }
 
 // String names the operation, and says what it waits for if that is known.

@@ -365,13 +365,14 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Signals: in.Signals,
 		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview, Guards: in.Guards,
 	}
-	if len(in.Before) == 0 {
+	if in.Before.IsZero() {
 		return req, nil, nil
 	}
-	before := new(state.Resource)
-	if err := runstore.Unmarshal(in.Before, before); err != nil {
+	if err := runstore.CheckEntry(in.Before); err != nil {
 		return req, nil, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
 	}
+
+	before := runstore.Resource(in.Before)
 	// A create knows nothing of the resource that it replaces. Only the delete that precedes it does.
 	if !in.Creates() || (in.Operation.DeleteFirst && op.Stage == "") {
 		req.Previous = before.Properties

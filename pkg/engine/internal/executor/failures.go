@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -58,7 +57,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	if !errors.As(cause, &perr) {
 		perr = &provider.Error{Kind: provider.KindFailed, Err: cause}
 	}
-	if op.Action == string(plan.ActionDelete) && provider.Replicated(op.Type, perr) {
+	if op.Action == plan.ActionDelete && provider.Replicated(op.Type, perr) {
 		op.Status = runlog.OpSkipped
 		op.Handle = nil
 		op.Error = nil
@@ -108,7 +107,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		return e.recordPartialUpdate(ctx, p, req, call, ended(op))
 	}
 	op.PhysicalID = ""
-	op.After = nil
+	op.After = runlog.Entry{}
 	if perr.PhysicalID != "" && (call.lockLost || e.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil) {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
@@ -118,7 +117,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 			Dependencies: runstore.InputOf(ctx).Dependencies,
 		}
 		customresource.SetStackID(entry, req.StackID)
-		remnant, err := format.Marshal(entry)
+		remnant, err := runstore.EncodeEntry(entry)
 		if err != nil {
 			return op, fmt.Errorf("encoding what the failed creation of %s has left: %w", op.LogicalID, err)
 		}
@@ -221,7 +220,7 @@ var errRemains = errors.New("it still exists")
 // does not have their values. If the read finds no resource, the update has nothing to revert. Its own error does not prove that, because
 // it may be about something that the resource refers to.
 func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, req provider.Request, call failedCall, op runlog.Op) (runlog.Op, error) {
-	op.After = nil
+	op.After = runlog.Entry{}
 	if call.before == nil || !runstore.MayHaveUpdated(op) || retry.Due(op) {
 		return op, nil
 	}
@@ -238,7 +237,7 @@ func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, 
 	if after == nil {
 		return op, nil
 	}
-	if op.After, err = format.Marshal(after); err != nil {
+	if op.After, err = runstore.EncodeEntry(after); err != nil {
 		return op, fmt.Errorf("encoding how far the update of %s has come: %w", op.LogicalID, err)
 	}
 	return op, nil

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -26,11 +25,11 @@ func unfinishedStack(op runlog.Op, input runstore.OperationInput) (runlog.Op, er
 		ResourceType: op.Type, Properties: input.Recordable(), Dependencies: input.Dependencies, ProvisionedBy: string(provider.RouteSDK),
 		DeletionPolicy: input.DeletionPolicy, UpdateReplacePolicy: input.UpdateReplacePolicy,
 	}
-	if len(input.Before) > 0 {
-		before := new(state.Resource)
-		if err := runstore.Unmarshal(input.Before, before); err != nil {
-			return op, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
-		}
+	if err := runstore.CheckEntry(input.Before); err != nil {
+		return op, fmt.Errorf("reading the state of %s: %w", op.LogicalID, err)
+	}
+
+	if before := runstore.Resource(input.Before); before != nil {
 		if input.Operation.Action == plan.ActionDelete {
 			after = before
 		}
@@ -42,11 +41,11 @@ func unfinishedStack(op runlog.Op, input runstore.OperationInput) (runlog.Op, er
 		after.PhysicalID = nested.PhysicalID(addrs.StackRef{Account: input.Account, Region: input.Region, Name: input.Stack}, op.LogicalID)
 	}
 	after.UnsettledProperties = []string{"TemplateURL"}
-	raw, err := format.Marshal(after)
+	raw, err := runstore.EncodeEntry(after)
 	if err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
-	op.Action = string(plan.ActionUpdate)
+	op.Action = plan.ActionUpdate
 	op.PhysicalID = after.PhysicalID
 	op.After = raw
 	return op, nil

@@ -238,10 +238,10 @@ const templateToken = "-template"
 func intent(runID string, input runstore.OperationInput, last runlog.Op, now time.Time) runlog.Op {
 	planned := input.Operation
 	op := runlog.Op{
-		OpID: planned.ID, Kind: string(planned.Kind), Action: string(planned.Action),
+		OpID: planned.ID, Kind: planned.Kind, Action: planned.Action,
 		LogicalID: planned.LogicalID, Type: planned.Type,
 		Attempt: input.Attempt, Status: runlog.OpIntent,
-		Token:  runstore.IdempotencyToken(runID, planned.ID, string(planned.Action), input.Attempt),
+		Token:  runstore.IdempotencyToken(runID, planned.ID, planned.Action, input.Attempt),
 		Before: input.Before, StartedAt: now, Version: last.Version,
 	}
 	if input.Nested() {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -55,7 +53,7 @@ func (e Executor) ownStackOf(input runstore.OperationInput, typeName string, bef
 // needsMoreThanPatch reports whether Cloud Control would leave out a part of an update. A rollback keeps its route, because it must not
 // depend on an import.
 func needsMoreThanPatch(input runstore.OperationInput, before *state.Resource) bool {
-	if input.Operation.Action != plan.ActionUpdate || plan.RoleOf(input.Operation.ID).Undo {
+	if input.Operation.Action != plan.ActionUpdate || input.Operation.Role().Undo {
 		return false
 	}
 
@@ -75,14 +73,15 @@ func lacksSecret(input runstore.OperationInput, req provider.Request) *provider.
 }
 
 // markOwnStack records the resource's own stack in the entry that an operation has produced. own is nil in the sandbox.
-func markOwnStack(op runlog.Op, own *provider.OwnStack) (runlog.Op, error) {
-	after, err := workingstate.DecodeResource(op.After)
-	if err != nil || after == nil {
-		return op, err
+func markOwnStack(op runlog.Op, own *provider.OwnStack) (_ runlog.Op, err error) {
+	after := runstore.Resource(op.After)
+	if after == nil {
+		return op, nil
 	}
+
 	own = cmp.Or(own, &provider.OwnStack{})
 	ownstack.Set(after, own.ID, own.Ref)
-	if op.After, err = format.Marshal(after); err != nil {
+	if op.After, err = runstore.EncodeEntry(after); err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
 	return op, nil

@@ -61,8 +61,8 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		started = now
 	}
 	op = runlog.Op{
-		OpID: planned.ID, Kind: string(plan.KindAsset), Action: string(plan.ActionPublish), LogicalID: planned.LogicalID, Type: planned.Type,
-		Attempt: input.Attempt, Token: runstore.IdempotencyToken(o.RunID, planned.ID, string(plan.ActionPublish), input.Attempt),
+		OpID: planned.ID, Kind: plan.KindAsset, Action: plan.ActionPublish, LogicalID: planned.LogicalID, Type: planned.Type,
+		Attempt: input.Attempt, Token: runstore.IdempotencyToken(o.RunID, planned.ID, plan.ActionPublish, input.Attempt),
 		Epoch: o.Epoch, Wave: o.Wave, Status: runlog.OpIntent, StartedAt: started,
 		Lease: runlog.Lease{Holder: e.Holder, Until: now.Add(publishLease)}, Version: op.Version,
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -29,18 +28,15 @@ func withoutResend(input runstore.OperationInput, op runlog.Op) (runstore.Operat
 
 // tolerateFailedResend ends an update that only resends properties, and that has failed for good, as one that has changed nothing. A
 // rollback would not help, because it recreates the resource once more. The resource stays stale.
-func tolerateFailedResend(op runlog.Op, input runstore.OperationInput) (runlog.Op, error) {
+func tolerateFailedResend(op runlog.Op, input runstore.OperationInput) (_ runlog.Op, err error) {
 	if op.Status != runlog.OpFailed || !onlyResends(input) || retry.Due(op) || runstore.Stopped(op) {
 		return op, nil
 	}
-	entry, err := workingstate.DecodeResource(input.Before)
-	if err != nil {
-		return op, err
-	}
+	entry := runstore.Resource(input.Before)
 	entry.Dependencies = input.Dependencies
 	entry.DeletionPolicy = input.DeletionPolicy
 	entry.UpdateReplacePolicy = input.UpdateReplacePolicy
-	if op.After, err = format.Marshal(entry); err != nil {
+	if op.After, err = runstore.EncodeEntry(entry); err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
 	op.Unsent = &runlog.Unsent{Reason: "its update has failed: " + strings.TrimPrefix(op.Error.Code+": "+op.Error.Message, ": "), Retry: true}

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -81,7 +80,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	p.NotInForce = p.NotInForce.And(e.Sealing.OtherThanEarlier(ctx, input))
 	op.NotInForce = p.NotInForce
 	if input.Operation.Action == plan.ActionDelete {
-		op.After = nil
+		op.After = runlog.Entry{}
 		return op, nil
 	}
 	after := &state.Resource{
@@ -117,10 +116,10 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		}
 		if input.Operation.MayReplace && after.PhysicalID != before.PhysicalID && !customresource.HandlerChanges(before, op.Type, after.Properties) {
 			// The cleanup, the rollback and the counts all go by the recorded action.
-			op.Action = string(plan.ActionReplace)
+			op.Action = plan.ActionReplace
 		}
 	}
-	if resourcetype.IsStack(input.Operation.Type) && plan.RoleOf(input.Operation.ID).Undo {
+	if resourcetype.IsStack(input.Operation.Type) && input.Operation.Role().Undo {
 		after.UnsettledProperties = input.Unsettled // If the restored deploy had not succeeded, the next one must update the nested stack.
 	}
 	if p.Mark != "" && input.Creates() {
@@ -147,7 +146,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	recordBaseline(after, before, input, op, p)
 	recordMark(after, before, input, op)
 	keepUnsettled(after, p.NotInForce)
-	raw, err := format.Marshal(after)
+	raw, err := runstore.EncodeEntry(after)
 	if err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}

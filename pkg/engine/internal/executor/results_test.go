@@ -38,7 +38,7 @@ func TestAnUpdateKeepsWhatItsResponseLeavesOut(t *testing.T) {
 			t.Fatalf("%s: got %+v, %v, want success with the physical ID %q", c.name, op, err, c.id)
 		}
 		var after struct{ Attributes, Properties, Metadata object }
-		if err := runstore.Unmarshal(op.After, &after); err != nil {
+		if err := runstore.Unmarshal([]byte(op.After.String()), &after); err != nil {
 			t.Fatal(err)
 		}
 		if d := cmp.Diff(c.attributes, after.Attributes, cmpopts.EquateEmpty()); d != "" || cmp.Diff(c.properties, after.Properties) != "" || (len(after.Metadata) > 0) != (c.action == plan.ActionUpdate) {

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -85,7 +84,7 @@ func cutOff(c *providerCall, op runlog.Op) (_ runlog.Op, err error) {
 
 	op.Unfinished = true
 	op.PhysicalID = attempted.PhysicalID
-	if op.After, err = format.Marshal(&attempted); err != nil {
+	if op.After, err = runstore.EncodeEntry(&attempted); err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
 	}
 	return op, nil

@@ -36,7 +36,7 @@ const codeStackFailed = "StackFailed"
 
 // RunsHeldCleanup reports whether an operation runs the cleanup that the update of a nested stack has held back.
 func RunsHeldCleanup(op plan.Operation) bool {
-	return resourcetype.IsStack(op.Type) && op.Speculative && op.Action == plan.ActionDelete && plan.RoleOf(op.ID) == (plan.Role{Old: true})
+	return resourcetype.IsStack(op.Type) && op.Speculative && op.Action == plan.ActionDelete && op.Role().CleansUp()
 }
 
 // RunOf returns the ID of the child run for the step of the parent run that has the given idempotency token.

@@ -44,7 +44,7 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 		// A follow-up reverts nothing, so it selects a run that has no changes in the journal.
 		req.Command = runlog.CommandRollback
 		s.Passed.Deployment = req.RunID
-	case plan.RoleOf(in.Operation.ID) == (plan.Role{Undo: true}):
+	case in.Operation.Role().Reverts():
 		err = p.setRollback(ctx, a.RunID, parent, in.Operation, &req.Command, s.Passed)
 	case RunsHeldCleanup(in.Operation):
 		req.Command = runlog.CommandDeploy

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -31,7 +32,7 @@ func TestTheDeleteOfALeftoverIsCheckedAgainstThatResource(t *testing.T) {
 
 func TestThePlanOfARollbackSaysWhetherANestedStackIsRetained(t *testing.T) {
 	for action, retained := range map[plan.Action]bool{plan.ActionDelete: false, plan.ActionForget: true} {
-		op := plan.Operation{ID: "Data" + plan.UndoSuffix, LogicalID: "Data", Type: resourcetype.Stack, Action: action}
+		op := plan.Operation{ID: operation.UndoID("Data"), LogicalID: "Data", Type: resourcetype.Stack, Action: action}
 		got := nestedInReplay(plan.Replay{Plan: plan.Plan{Operations: []plan.Operation{op}}})
 		if len(got) != 1 || !got[0].gone || got[0].retained != retained {
 			t.Errorf("%s: got %+v, want one removed stack with retained = %t", action, got, retained)

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -38,7 +39,7 @@ func StoreRemovals(emptier *state.Resource, phase plan.Phase, ops []plan.Operati
 func entriesIn(rec *state.Record, pending []state.OldHalf) EntryOf {
 	return func(op plan.Operation) *state.Resource {
 		for _, old := range pending {
-			if plan.RoleOf(op.ID).Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
+			if op.Role().Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
 				return old.Resource
 			}
 		}
@@ -67,7 +68,7 @@ func (p *Stack) showEmptying(entryOf EntryOf) {
 			continue
 		}
 		leftover := ""
-		if plan.RoleOf(op.ID).Old {
+		if op.Role().Old {
 			leftover = op.PhysicalID
 		}
 		for i := range p.View.Changes {
@@ -146,7 +147,7 @@ func (p *Stack) leaveEmptiers(postponed []diff.Change) (warnings diag.Diagnostic
 	entryOf := func(c diff.Change) *state.Resource {
 		op := plan.Operation{ID: c.LogicalID, LogicalID: c.LogicalID, PhysicalID: c.Leftover}
 		if c.Leftover != "" {
-			op.ID += plan.OldSuffix
+			op.ID = operation.OldID(op.ID)
 		}
 		return entriesIn(p.current, p.unused)(op)
 	}

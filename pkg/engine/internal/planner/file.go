@@ -191,7 +191,7 @@ func (f File) AddUndone(ops map[string]runlog.Op) error {
 	}
 	for id, u := range f.Replay.Undone {
 		op := runlog.Op{
-			OpID: id, Kind: string(plan.KindResource), Action: string(u.Action), LogicalID: u.LogicalID, Type: u.Type,
+			OpID: id, Kind: plan.KindResource, Action: u.Action, LogicalID: u.LogicalID, Type: u.Type,
 			Status: runlog.OpSucceeded,
 		}
 		if u.Failed {

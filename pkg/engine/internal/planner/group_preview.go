@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -160,7 +159,7 @@ func (p *Stack) dispose(ws *workingstate.State) {
 			ops[i].Policy = ""
 		}
 		source, logs := ws.Group.LogGroups[op.PhysicalID]
-		if !logs || !resourcetype.IsLogGroup(op.Type) || op.LogicalID != source.LogicalID+logsSuffix || !plan.RoleOf(op.ID).Old {
+		if !logs || !resourcetype.IsLogGroup(op.Type) || op.LogicalID != source.LogicalID+logsSuffix || !op.Role().Old {
 			continue
 		}
 		writers := []string{source.LogicalID}

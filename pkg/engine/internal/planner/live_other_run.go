@@ -51,7 +51,7 @@ func (planner Planner) sentByLockHolder(ctx context.Context, files stackstate.Fi
 
 	ops, err := planner.Runs.Operations(ctx, runID)
 	op := ops[logicalID]
-	if err != nil || op.Action != string(plan.ActionUpdate) || op.NoEffect {
+	if err != nil || op.Action != plan.ActionUpdate || op.NoEffect {
 		return nil
 	}
 

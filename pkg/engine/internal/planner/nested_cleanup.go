@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -28,7 +29,7 @@ func (c *comparison) withNestedCleanups(p plan.Plan) plan.Plan {
 			continue
 		}
 		out = append(out, plan.Operation{
-			ID: op.ID + plan.OldSuffix, Kind: plan.KindResource, Action: plan.ActionDelete, Phase: plan.PhaseCleanup,
+			ID: operation.OldID(op.ID), Kind: plan.KindResource, Action: plan.ActionDelete, Phase: plan.PhaseCleanup,
 			LogicalID: op.LogicalID, Type: op.Type, PhysicalID: entry.PhysicalID, Speculative: true,
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -60,13 +61,13 @@ func (planner Planner) journalReverted(ctx context.Context, runID, reverted stri
 func (p NestedJournals) Write(ctx context.Context, ops map[string]runlog.Op) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		deploys := plan.RoleOf(id) == (plan.Role{}) && op.Action != string(plan.ActionDelete)
-		cleansUp := id == op.LogicalID+plan.OldSuffix && ops[op.LogicalID].Action == string(plan.ActionUpdate)
+		deploys := operation.RoleOf(id).Applies() && op.Action != plan.ActionDelete
+		cleansUp := id == operation.OldID(op.LogicalID) && ops[op.LogicalID].Action == plan.ActionUpdate
 		hasRun := resourcetype.IsStack(op.Type) && op.ChildRun != "" && op.Status == runlog.OpSucceeded
 		if !hasRun || (!deploys && !cleansUp) {
 			continue
 		}
-		if undo := ops[id+plan.UndoSuffix]; undo.Status == runlog.OpSucceeded && undo.ChildRun != "" {
+		if undo := ops[operation.UndoID(id)]; undo.Status == runlog.OpSucceeded && undo.ChildRun != "" {
 			continue // It was rolled back before the run was interrupted, and may no longer exist.
 		}
 		if err := p.writeRun(ctx, op.ChildRun, true); err != nil {

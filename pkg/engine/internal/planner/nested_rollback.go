@@ -20,7 +20,7 @@ import (
 // nestedInReplay finds the nested stacks that a rollback reverts or deletes, so that its plan can show what happens inside them.
 func nestedInReplay(replay plan.Replay) (found []nestedStack) {
 	for _, op := range replay.Plan.Operations {
-		if !resourcetype.IsStack(op.Type) || plan.RoleOf(op.ID) != (plan.Role{Undo: true}) || op.Action == plan.ActionRecord || workingstate.IsFollowUp(op.ID) {
+		if !resourcetype.IsStack(op.Type) || !op.Role().Reverts() || op.Action == plan.ActionRecord || op.Role().FollowUp {
 			continue
 		}
 		at := slices.IndexFunc(found, func(n nestedStack) bool { return n.logicalID == op.LogicalID })

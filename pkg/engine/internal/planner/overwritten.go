@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -59,8 +58,8 @@ func (planner Planner) unrecorded(ctx context.Context, runID string, rec *state.
 	}
 	var lost []string
 	for _, op := range ops {
-		after, err := workingstate.DecodeResource(op.After)
-		if err != nil || after == nil || !runstore.TookEffect(op) {
+		after := runstore.Resource(op.After)
+		if after == nil || !runstore.TookEffect(op) {
 			continue
 		}
 		if !physical.SameID(rec.Resources[op.LogicalID], after) {

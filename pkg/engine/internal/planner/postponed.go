@@ -141,7 +141,7 @@ func (c *comparison) postponedEarlier() map[string]bool {
 	ids := map[string]bool{}
 	for _, op := range c.plan.file.Plan.Operations {
 		// The sidecar names only the logical ID. If that has an old resource, the current one was not postponed.
-		isCurrent := !plan.RoleOf(op.ID).Old
+		isCurrent := !op.Role().Old
 		meant := isCurrent
 		for _, old := range c.working.Cleanup {
 			if old.LogicalID == op.LogicalID {

@@ -36,7 +36,7 @@ func (c *comparison) markAccess(ctx context.Context, postponed []plan.Operation)
 // deletedBy returns the entry of the resource that an operation of the cleanup deletes, or nil.
 func (c *comparison) deletedBy(op plan.Operation) *state.Resource {
 	for _, old := range c.working.Cleanup {
-		if plan.RoleOf(op.ID).Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
+		if op.Role().Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
 			return old.Resource
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
 )
 
@@ -47,9 +48,9 @@ func (c *comparison) planReleases(importers []resolver.ExportUser) {
 // addRelease adds the cleanup operation that releases the store which a change replaces, or may replace.
 func (c *comparison) addRelease(change diff.Change) {
 	p := &c.plan.file.Plan
-	id := change.LogicalID + plan.OldSuffix
+	id := operation.OldID(change.LogicalID)
 	if slices.ContainsFunc(p.Operations, func(op plan.Operation) bool { return op.ID == id }) { // An earlier run has left an old resource too.
-		id = change.LogicalID + ".0" + plan.OldSuffix
+		id = operation.OldID(change.LogicalID + ".0")
 	}
 
 	p.Operations = append(p.Operations, plan.Operation{
@@ -60,7 +61,7 @@ func (c *comparison) addRelease(change diff.Change) {
 
 // finishesRelease reports whether an operation releases a store that is on the cleanup list.
 func finishesRelease(op plan.Operation) bool {
-	return op.Action == plan.ActionForget && plan.RoleOf(op.ID).Old && planrisk.IsStore(op.Type)
+	return op.Action == plan.ActionForget && op.Role().Old && planrisk.IsStore(op.Type)
 }
 
 // skipTakenOver keeps a deploy from using a retained store again that has another owner by now.

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
@@ -76,7 +76,7 @@ func (c *planning) addFollowUps(ctx context.Context, replay *plan.Replay) (map[s
 		if err != nil && !errors.Is(err, runlog.ErrNotFound) {
 			return nil, fmt.Errorf("reading %s of run %s: %w", entry.LogicalID, runID, err)
 		}
-		id := strings.TrimSuffix(entry.Operations[0], plan.UndoSuffix)
+		id, _ := operation.CutUndo(entry.Operations[0])
 		reverted[id] = workingstate.Reverted{Before: reverted[id].Before, Recreated: slices.Concat(reverted[id].Recreated, op.Recreated)}
 	}
 	var resends map[string]*diff.Resend

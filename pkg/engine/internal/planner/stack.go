@@ -218,10 +218,10 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 	p.dispose(ws)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
-		if op.Action == plan.ActionForget && !plan.RoleOf(op.ID).Old && (deleteRetained || ws.Group.Disposable(stackgroup.Key(op.Type, op.PhysicalID))) {
+		if op.Action == plan.ActionForget && !op.Role().Old && (deleteRetained || ws.Group.Disposable(stackgroup.Key(op.Type, op.PhysicalID))) {
 			op.Action = plan.ActionDelete
 		}
-		if !plan.RoleOf(op.ID).Old {
+		if !op.Role().Old {
 			was := workingstate.Entry(ws.Persisted, op.LogicalID)
 			p.View.Changes = append(p.View.Changes, diff.Change{
 				LogicalID: op.LogicalID, Type: op.Type, Action: diff.ActionDelete, Stateful: was != nil && diff.Stateful(was),

@@ -1,6 +1,7 @@
 package retry
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -54,17 +55,14 @@ func MayBeTooEarly(e *provider.Error, op runlog.Op, writes provider.Writes, now 
 // missesDependency reports whether a service has rejected a create or an update because it does not find a resource that the request
 // refers to. An error that names the operation's own resource does not count, because an earlier run has already seen that one.
 func missesDependency(op runlog.Op) bool {
-	if op.Action == string(plan.ActionDelete) || op.Kind != string(plan.KindResource) {
+	if op.Action == plan.ActionDelete || op.Kind != plan.KindResource {
 		return false
 	}
 	if op.Failures[causeConsistency] > 0 {
 		return false // The operation has already waited longer, for a write of this deployment.
 	}
 
-	var own state.Resource
-	if len(op.Before) > 0 {
-		_ = runstore.Unmarshal(op.Before, &own) // The executor reports an entry that can't be read.
-	}
+	own := cmp.Or(runstore.Resource(op.Before), &state.Resource{})
 	e := &provider.Error{Kind: op.Error.Kind, Code: op.Error.Code, Message: op.Error.Message, Call: op.Error.Call}
 	return provider.MissesOther(e, own.PhysicalID) && provider.MayPass(e)
 }

@@ -165,7 +165,7 @@ func AfterDeletes(op runlog.Op) bool {
 	if op.Status != runlog.OpFailed || op.Error == nil || outOfAttempts(op) {
 		return false
 	}
-	reverts := plan.RoleOf(op.OpID).Undo && op.Action != string(plan.ActionDelete) && !resourcetype.IsStack(op.Type)
+	reverts := op.Role().Undo && op.Action != plan.ActionDelete && !resourcetype.IsStack(op.Type)
 	kind := op.Error.Kind
 	conflict := kind == provider.KindAlreadyExists || kind == provider.KindConflict || kind == provider.KindDependencyViolation
 	return reverts && conflict && op.Failures[usedAfterDeletes] == 0 && !withinLimit(op)
@@ -209,7 +209,7 @@ func cause(op runlog.Op) provider.Kind {
 
 // InUse reports whether a delete has failed because the resource is still in use.
 func InUse(op runlog.Op) bool {
-	return op.Action == string(plan.ActionDelete) && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation
+	return op.Action == plan.ActionDelete && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation
 }
 
 // WasInUse reports whether any attempt of a delete has found its resource in use.
@@ -235,7 +235,7 @@ func Freed(op runlog.Op, ops map[string]runlog.Op) bool {
 		return false
 	}
 	for id, other := range ops {
-		if id != op.OpID && other.Action == string(plan.ActionDelete) && other.Status == runlog.OpSucceeded && other.Wave >= op.Wave {
+		if id != op.OpID && other.Action == plan.ActionDelete && other.Status == runlog.OpSucceeded && other.Wave >= op.Wave {
 			return true
 		}
 	}

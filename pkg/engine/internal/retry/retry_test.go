@@ -23,7 +23,7 @@ func real(pause time.Duration) time.Duration { return pause }
 // failedOp is an operation whose nth failure of a kind this is.
 func failedOp(action plan.Action, kind provider.Kind, n int) runlog.Op {
 	return runlog.Op{
-		OpID: "A", Status: runlog.OpFailed, Action: string(action), Attempt: n, FinishedAt: failedAt, Token: runstore.IdempotencyToken("run", "A", string(action), n),
+		OpID: "A", Status: runlog.OpFailed, Action: action, Attempt: n, FinishedAt: failedAt, Token: runstore.IdempotencyToken("run", "A", action, n),
 		Failures: map[provider.Kind]int{kind: n - 1}, Error: &runlog.OpError{Kind: kind},
 	}
 }
@@ -135,7 +135,7 @@ func TestPausesBetweenAttempts(t *testing.T) {
 		{failedOp(plan.ActionDelete, provider.KindAccessDenied, 1), false, 0},
 		{failedOp(plan.ActionCreate, provider.KindAlreadyExists, 1), false, 0},
 	} {
-		name := c.op.Action + " " + string(c.op.Error.Kind)
+		name := string(c.op.Action) + " " + string(c.op.Error.Kind)
 		if got := Due(c.op); got != c.due {
 			t.Errorf("%s, failure %d: another attempt is due: %v", name, c.op.Attempt, got)
 		}
@@ -303,7 +303,7 @@ func TestAnOutcomeThatStaysUnknownQuotesTheLastResponse(t *testing.T) {
 func TestEarlyRetriesOfADeleteAreLimited(t *testing.T) {
 	for attempt, want := range map[int]bool{1: true, maxFreed - 1: true, maxFreed: false} {
 		op := failedOp(plan.ActionDelete, provider.KindDependencyViolation, attempt)
-		other := runlog.Op{OpID: "B", Action: string(plan.ActionDelete), Status: runlog.OpSucceeded}
+		other := runlog.Op{OpID: "B", Action: plan.ActionDelete, Status: runlog.OpSucceeded}
 		if got := Freed(op, map[string]runlog.Op{"A": op, "B": other}); got != want {
 			t.Errorf("attempt %d goes ahead: %v", attempt, got)
 		}
@@ -347,8 +347,8 @@ func TestAResourceThatAnotherDeployMayHaveJustCreatedIsWaitedFor(t *testing.T) {
 		"the updated resource":  {plan.ActionUpdate, runlog.OpError{Kind: provider.KindNotFound, Code: "NotFound", Message: "there is no own-1"}, 1, false},
 	} {
 		op := failedOp(c.action, c.err.Kind, c.failures)
-		op.Kind = string(plan.KindResource)
-		op.Before = []byte(`{"physicalId": "own-1", "resourceType": "AWS::SNS::Topic", "properties": {}}`)
+		op.Kind = plan.KindResource
+		op.Before = runlog.EntryOf(`{"physicalId": "own-1", "resourceType": "AWS::SNS::Topic", "properties": {}}`)
 		op.Error = &c.err
 
 		if got := Due(op); got != c.due {

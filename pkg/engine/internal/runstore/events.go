@@ -77,7 +77,7 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		Stack:     in.Stack,
 		Account:   in.Account,
 		Region:    in.Region,
-		LogicalID: op.LogicalID, ResourceType: op.Type, Action: ReportedAction(op, in.Operation.Action),
+		LogicalID: op.LogicalID, ResourceType: op.Type, Action: string(ReportedAction(op, in.Operation.Action)),
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
 		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
 		SecretHandler: secretHandler(in, op),

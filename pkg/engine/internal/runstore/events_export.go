@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -69,7 +70,7 @@ func cdkdEvents(h runlog.Header, events []runlog.Event) []state.DeploymentEvent 
 			Timestamp: state.DeploymentTime(ev.Time), EventType: string(ev.Type), StackName: h.Stack.Name,
 			LogicalID: ev.LogicalID, ResourceType: ev.ResourceType, PhysicalID: ev.PhysicalID,
 		}
-		undo := plan.RoleOf(ev.Subject()).Undo
+		undo := operation.RoleOf(ev.Subject()).Undo
 		switch ev.Type {
 		case runlog.RunStarted:
 			d.Command = string(h.Command)

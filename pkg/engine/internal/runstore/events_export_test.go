@@ -11,8 +11,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -26,7 +26,7 @@ func TestEventsAreConvertedToCdkdsFormat(t *testing.T) {
 	emit := func(op string, what runlog.EventType, fn func(*runlog.Event)) {
 		ev := runlog.Event{
 			ID: runlog.EventID(len(events), op, what, 1), Type: what, LogicalID: op, PhysicalID: "id", Time: failedAt.Add(time.Duration(len(events)) * time.Second),
-			Action: string(plan.ActionCreate), DurationMs: 7,
+			Action: "create", DurationMs: 7,
 		}
 		if fn != nil {
 			fn(&ev)
@@ -42,9 +42,9 @@ func TestEventsAreConvertedToCdkdsFormat(t *testing.T) {
 	})
 	emit("C", runlog.OpSkip, func(ev *runlog.Event) { ev.Message = "why" })
 	emit("run", runlog.RollbackStarted, nil)
-	emit("A"+plan.UndoSuffix, runlog.OpStarted, nil) // nor these two
-	emit("A"+plan.UndoSuffix, runlog.OpSkip, nil)
-	emit("A"+plan.UndoSuffix, runlog.OpDone, func(ev *runlog.Event) { ev.Action = string(plan.ActionDelete) })
+	emit(operation.UndoID("A"), runlog.OpStarted, nil) // nor these two
+	emit(operation.UndoID("A"), runlog.OpSkip, nil)
+	emit(operation.UndoID("A"), runlog.OpDone, func(ev *runlog.Event) { ev.Action = "delete" })
 	emit("run", runlog.RunFinished, func(ev *runlog.Event) {
 		ev.Result, ev.Failure = runlog.ResultPartial, &runlog.Failure{Summary: "failed"}
 		ev.Counts = &runlog.Counts{Created: 1, Updated: 2, Replaced: 3, Deleted: 4, Failed: 5, Skipped: 6}

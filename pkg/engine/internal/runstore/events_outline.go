@@ -53,7 +53,7 @@ func (d Display) OutlineEvents(first runlog.Event, p plan.Plan) []runlog.Event {
 	for _, op := range p.Operations {
 		after := slices.Concat(op.DependsOn, op.After)
 		planned := runlog.PlannedOp{
-			ID: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: string(op.Action), Phase: string(op.Phase),
+			ID: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: op.Action, Phase: op.Phase,
 			Origin: d.Origins[op.LogicalID], After: after[:min(len(after), maxNames)], Properties: changed[op.ID],
 		}
 		encoded, _ := json.Marshal(planned) // a struct of strings always encodes

@@ -19,8 +19,8 @@ func secretHandler(in OperationInput, op runlog.Op) string {
 	if !provider.IsCustom(op.Type) {
 		return ""
 	}
-	var before state.Resource
-	unreadable := len(in.Before) > 0 && Unmarshal(in.Before, &before) != nil
+	before := cmp.Or(Resource(in.Before), &state.Resource{})
+	unreadable := CheckEntry(in.Before) != nil
 
 	values := []any{in.Properties, in.Attempted, before.Properties, before.Attributes}
 	hasPlaceholder := jsonvalue.Any(values, func(leaf any) bool {

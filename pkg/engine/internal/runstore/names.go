@@ -29,8 +29,8 @@ func ChildRunID(parent, stack string, ref addrs.StackRef) string {
 }
 
 // IdempotencyToken returns the client token of one attempt at an operation. Every repeat of that attempt gets the same token.
-func IdempotencyToken(runID, opID, action string, attempt int) string {
-	return "slipway-" + Digest(runID, opID, action, fmt.Sprint(attempt))[:48]
+func IdempotencyToken[A ~string](runID, opID string, action A, attempt int) string {
+	return "slipway-" + Digest(runID, opID, string(action), fmt.Sprint(attempt))[:48]
 }
 
 // ExecutionName returns the name of a run's first execution, or of the successor that continues after a decision. secret is empty for a

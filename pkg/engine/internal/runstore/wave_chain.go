@@ -1,11 +1,11 @@
 package runstore
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -71,20 +70,19 @@ func (w Wave) LinkInput(done []runlog.Op) (in OperationInput, err error) {
 	}
 	maps.Copy(scope.Resources, w.Scope.Resources)
 	for _, op := range done {
-		if op.Status != runlog.OpSucceeded || len(op.Masked) > 0 || bytes.Contains(op.After, []byte(secret.Mask)) {
+		if op.Status != runlog.OpSucceeded || len(op.Masked) > 0 || strings.Contains(op.After.String(), secret.Mask) {
 			return in, fmt.Errorf("%s: %w", link.Op, ErrBrokenChain)
 		}
 		if GrantsAccess(op.Type) && op.FinishedAt.After(in.AccessWritten) {
 			in.AccessWritten = op.FinishedAt
 		}
-		if len(op.After) == 0 {
+		if op.After.IsZero() {
 			continue
 		}
-		var r state.Resource
-		if err := Unmarshal(op.After, &r); err != nil {
+		if err := CheckEntry(op.After); err != nil {
 			return in, fmt.Errorf("reading the result of %s: %w", op.OpID, err)
 		}
-		scope.Resources[op.LogicalID] = diff.Readable(&r)
+		scope.Resources[op.LogicalID] = diff.Readable(Resource(op.After))
 	}
 	if at := done[len(done)-1].FinishedAt; at.After(in.Written) {
 		in.Written = at

@@ -9,7 +9,7 @@ import (
 // MayHaveUpdated reports whether the operation is a failed update that may have changed its resource in part. It is false for an
 // unfinished update, whose writes are known.
 func MayHaveUpdated(op runlog.Op) bool {
-	return op.Status == runlog.OpFailed && op.Action == string(plan.ActionUpdate) && op.Error != nil &&
+	return op.Status == runlog.OpFailed && op.Action == plan.ActionUpdate && op.Error != nil &&
 		op.Error.Code != CodeUnresolvable && op.Error.Code != CodeNotInvoked && !op.NoEffect && !NestedUnfinished(op) && !op.Unfinished
 }
 
@@ -35,9 +35,9 @@ func NestedUnfinished(op runlog.Op) bool {
 
 // ReportedAction returns the action that events and errors name for an operation with the planned action, which may be empty. An unfinished
 // nested stack is stored as an update, also if it was being created or deleted.
-func ReportedAction(op runlog.Op, planned plan.Action) string {
+func ReportedAction(op runlog.Op, planned plan.Action) plan.Action {
 	if NestedUnfinished(op) && planned != "" {
-		return string(planned)
+		return planned
 	}
 	return op.Action
 }

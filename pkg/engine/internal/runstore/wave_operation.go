@@ -78,7 +78,7 @@ type OperationInput struct {
 	// Schema is set if the plan has read the type from the account's registry.
 	Schema *schema.Type `json:"schema,omitempty"`
 	// Before is the resource's current entry in the state. It is absent for a create.
-	Before json.RawMessage `json:"before,omitempty"`
+	Before runlog.Entry `json:"before,omitzero"`
 	// Attempted are the properties that a failed update may have applied to the resource, in part or in full. For a delete,
 	// they are the resource's properties with the vault references that the deployment has for them.
 	Attempted map[string]any `json:"attempted,omitempty"`

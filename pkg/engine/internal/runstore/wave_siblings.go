@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Siblings are the operations of a wave that change one parent. The wave has an item only for the first, whose provisioner executes them
@@ -33,8 +32,9 @@ func (in OperationInput) Parent() string {
 	if parent == nil || in.Properties != nil {
 		return parent.Key(in.Properties)
 	}
-	var before state.Resource
-	if Unmarshal(in.Before, &before) != nil {
+
+	before := Resource(in.Before)
+	if before == nil {
 		return "" // the executor reports an entry that can't be read
 	}
 	return parent.Key(before.Properties)

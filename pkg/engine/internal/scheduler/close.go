@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -16,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -108,7 +108,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := c.reportUnrestored(ctx, h, file, ops, ws); err != nil {
 		return "", err
 	}
-	rolledBack := plan.Phase(h.Phase) == plan.PhaseRollback
+	rolledBack := h.Phase == plan.PhaseRollback
 	switch {
 	case cut != nil && h.Command == runlog.CommandDeploy:
 		err = c.finishCancelled(ctx, *h, file, ops, ws)
@@ -201,14 +201,14 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result
 				}
 			}
 		}
-		if stack, _ := strings.CutSuffix(id, plan.OldSuffix); op.Kind == string(plan.KindStack) && op.Status == runlog.OpSkipped &&
+		if stack, _ := operation.CutOld(id); op.Kind == plan.KindStack && op.Status == runlog.OpSkipped &&
 			stack != id && ops[stack].Status == runlog.OpSucceeded {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 				Severity: diag.Warning, Code: codes.DeletePostponed, Stack: op.LogicalID, Summary: "the stack keeps its old resources and exports",
 				Detail: "not all stacks that use them were deployed", Next: "Deploy the stacks together again. The plan shows what is deleted then.",
 			})
 		}
-		if op.Kind == string(plan.KindAsset) && op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.AlreadyPublished(op) {
+		if op.Kind == plan.KindAsset && op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.AlreadyPublished(op) {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Code: "asset_warning", Summary: op.Reason})
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -43,14 +44,14 @@ func failedOperations(ops map[string]runlog.Op) (failed []runlog.Op) {
 // leftByProvider reports whether a provider has skipped a delete, as it does if a custom resource's handler fails. An operation that the
 // scheduler skips has no entry.
 func leftByProvider(op runlog.Op) bool {
-	return op.Status == runlog.OpSkipped && op.Action == string(plan.ActionDelete) && op.Code == "" && len(op.Before) > 0
+	return op.Status == runlog.OpSkipped && op.Action == plan.ActionDelete && op.Code == "" && !op.Before.IsZero()
 }
 
 // reportDeleted adds an error to h if a write has failed, and its resource or one of its dependencies no longer exists.
 func (c Closer) reportDeleted(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) {
 	otherCauses := []provider.Kind{provider.KindAlreadyExists, provider.KindThrottled, provider.KindUnavailable}
 	failed := slices.DeleteFunc(failedOperations(ops), func(op runlog.Op) bool {
-		return op.Action == string(plan.ActionDelete) || slices.Contains(otherCauses, op.Error.Kind)
+		return op.Action == plan.ActionDelete || slices.Contains(otherCauses, op.Error.Kind)
 	})
 	if len(failed) == 0 {
 		return
@@ -79,7 +80,7 @@ func (c Closer) reportDeleted(ctx context.Context, h *runlog.Header, file planne
 func olderResources(rec *state.Record, ops map[string]runlog.Op) map[string]*state.Resource {
 	resources := maps.Clone(rec.Resources)
 	for _, op := range ops {
-		creates := op.Action == string(plan.ActionCreate) || op.Action == string(plan.ActionReplace)
+		creates := op.Action == plan.ActionCreate || op.Action == plan.ActionReplace
 		if r := resources[op.LogicalID]; r != nil && creates && runstore.TookEffect(op) && op.PhysicalID == r.PhysicalID {
 			delete(resources, op.LogicalID)
 		}
@@ -91,7 +92,7 @@ func olderResources(rec *state.Record, ops map[string]runlog.Op) map[string]*sta
 func warnOfFailedDeletes(h *runlog.Header, ops map[string]runlog.Op, ws *workingstate.State) {
 	var ids, names []string
 	for _, op := range failedOperations(ops) {
-		if op.Action != string(plan.ActionDelete) {
+		if op.Action != plan.ActionDelete {
 			continue
 		}
 		if name := releaseName(op, ws); name != "" {
@@ -113,13 +114,13 @@ func warnOfFailedDeletes(h *runlog.Header, ops map[string]runlog.Op, ws *working
 // releaseName returns the name by which `slipway state rm` finds the resource of a failed delete. It returns "" if the delete belongs to a
 // replacement that is still to be made or rolled back.
 func releaseName(op runlog.Op, ws *workingstate.State) string {
-	role := plan.RoleOf(op.OpID)
+	role := op.Role()
 	unused := slices.ContainsFunc(ws.Unused(op.PhysicalID), func(o state.Orphan) bool { return o.LogicalID == op.LogicalID })
 	hasOld := slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return old.LogicalID == op.LogicalID })
 	switch {
 	case role.Old && unused:
 		return op.PhysicalID
-	case role.Old, role.Undo && hasOld, op.OpID == op.LogicalID+plan.FirstSuffix, ws.Record.Resources[op.LogicalID] == nil:
+	case role.Old, role.Undo && hasOld, op.OpID == operation.FirstID(op.LogicalID), ws.Record.Resources[op.LogicalID] == nil:
 		return ""
 	}
 	return op.LogicalID

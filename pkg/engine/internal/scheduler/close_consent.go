@@ -14,7 +14,7 @@ import (
 // keepConsent records the consented deletes that a run leaves undone. finishDeploy does that for a deploy that has not failed.
 func (c Closer) keepConsent(ctx context.Context, h *runlog.Header, file planner.File, ws *workingstate.State, result runlog.Result) error {
 	deploys := h.Command == runlog.CommandDeploy
-	phase := plan.Phase(h.Phase)
+	phase := h.Phase
 	deletes := file.ConsentedDeletes
 	switch {
 	case !ws.HasResources(), deploys && (result != runlog.ResultFailed || phase == plan.PhaseRollback):

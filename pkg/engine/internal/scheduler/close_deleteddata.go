@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -21,7 +22,7 @@ import (
 func hasDeletedData(p plan.Plan, ops map[string]runlog.Op) bool {
 	return slices.ContainsFunc(p.Operations, func(planned plan.Operation) bool {
 		op := ops[planned.ID]
-		deleted := op.Action == string(plan.ActionDelete) && op.Status == runlog.OpSucceeded && !runstore.Unchanged(op)
+		deleted := op.Action == plan.ActionDelete && op.Status == runlog.OpSucceeded && !runstore.Unchanged(op)
 		return deleted && planned.Phase == plan.PhaseCleanup && planrisk.IsStore(planned.Type)
 	})
 }
@@ -38,7 +39,7 @@ func (c Closer) InheritDeletedData(ctx context.Context, h *runlog.Header, ops ma
 		return err
 	}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
-		if plan.RoleOf(id).Old && ops[id].ChildRun != "" {
+		if operation.RoleOf(id).Old && ops[id].ChildRun != "" {
 			runs = append(runs, ops[id].ChildRun)
 		}
 	}

@@ -48,11 +48,7 @@ func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request
 	if ws.HasResources() {
 		return nil
 	}
-	kept, err := c.retained(file, ops)
-	if err != nil {
-		return err
-	}
-	c.reportDestroyed(ctx, h, ws, kept)
+	c.reportDestroyed(ctx, h, ws, c.retained(file, ops))
 	if err := c.finishEmptyStack(ctx, h, ws); err != nil {
 		return err
 	}
@@ -154,17 +150,14 @@ func (c Closer) dropJournal(ctx context.Context, h *runlog.Header, ws *workingst
 }
 
 // retained returns the resources that a destroy has retained.
-func (c Closer) retained(file planner.File, ops map[string]runlog.Op) ([]state.Retained, error) {
+func (c Closer) retained(file planner.File, ops map[string]runlog.Op) []state.Retained {
 	var kept []state.Retained
 	for _, planned := range file.Plan.Operations {
 		op := ops[planned.ID]
 		if planned.Action != plan.ActionForget || op.Status != runlog.OpSucceeded {
 			continue
 		}
-		was, err := workingstate.DecodeResource(op.Before)
-		if err != nil {
-			return nil, err
-		}
+		was := runstore.Resource(op.Before)
 		if was != nil {
 			kept = append(kept, state.Retained{
 				LogicalID: planned.LogicalID, ResourceType: was.ResourceType, PhysicalID: was.PhysicalID, KeptAt: c.Clock.Now().UnixMilli(),
@@ -172,7 +165,7 @@ func (c Closer) retained(file planner.File, ops map[string]runlog.Op) ([]state.R
 			})
 		}
 	}
-	return kept, nil
+	return kept
 }
 
 // reportDestroyed updates cdkd's files after a destroy: it frees the stack's name and lists the retained resources. cdkd uses both only to

@@ -20,7 +20,7 @@ import (
 
 // reportNotInForce adds a warning to h for each operation that has succeeded without its whole effect. It adds none if the run has rolled back.
 func reportNotInForce(h *runlog.Header, file planner.File, ops map[string]runlog.Op) {
-	if h.Command == runlog.CommandRollback || plan.Phase(h.Phase) == plan.PhaseRollback {
+	if h.Command == runlog.CommandRollback || h.Phase == plan.PhaseRollback {
 		return
 	}
 

@@ -124,7 +124,7 @@ func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[
 // can continue from them (docs/maintainers/state-format.md#rollback-journal). A deploy that was cancelled during its rollback keeps the journal that it
 // wrote when the rollback began.
 func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
-	if err := c.pending().Write(ctx, ops); err != nil || plan.Phase(h.Phase) == plan.PhaseRollback {
+	if err := c.pending().Write(ctx, ops); err != nil || h.Phase == plan.PhaseRollback {
 		return err
 	}
 	return c.Journal.AppendInterrupted(ctx, c.Files, ws, file.Plan, file.Initial, ops)

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -47,7 +48,7 @@ func (c Closer) unreverted(ctx context.Context, h runlog.Header, ws *workingstat
 // advisesRollback reports whether a run that has not succeeded names `slipway rollback`. That is a deploy which has begun no rollback. The
 // outermost stack warns for its nested stacks, and the warning about unfinished resources already has the same advice.
 func advisesRollback(h runlog.Header) bool {
-	return h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) != plan.PhaseRollback && !isNested(h) && len(h.Unfinished) == 0
+	return h.Command == runlog.CommandDeploy && h.Phase != plan.PhaseRollback && !isNested(h) && len(h.Unfinished) == 0
 }
 
 // adviseRollback adds a warning with the ways out of a deploy that has failed or was cancelled, and has left changes.
@@ -66,7 +67,7 @@ func adviseRollback(h *runlog.Header, unreverted []state.CompletedOperation) {
 // warnLeftovers adds a warning for each resource that still exists and waits for the next run's cleanup.
 func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, ops map[string]runlog.Op, unreverted []state.CompletedOperation) {
 	for _, old := range ws.Cleanup {
-		if old.Retained || file.Postpones(old.LogicalID) || runstore.Postponed(ops[old.LogicalID+plan.OldSuffix]) {
+		if old.Retained || file.Postpones(old.LogicalID) || runstore.Postponed(ops[operation.OldID(old.LogicalID)]) {
 			continue // it was left on purpose
 		}
 
@@ -101,6 +102,6 @@ func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, 
 // deleteHasFailed reports whether the run has tried to delete a resource that awaits deletion, and has failed.
 func deleteHasFailed(old state.OldHalf, ops map[string]runlog.Op) bool {
 	return slices.ContainsFunc(failedOperations(ops), func(op runlog.Op) bool {
-		return op.Action == string(plan.ActionDelete) && op.LogicalID == old.LogicalID && op.PhysicalID == old.Resource.PhysicalID
+		return op.Action == plan.ActionDelete && op.LogicalID == old.LogicalID && op.PhysicalID == old.Resource.PhysicalID
 	})
 }

@@ -42,7 +42,7 @@ func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]
 		unstable[child.RunID] = child.Unstable
 		h.DeletedData = h.DeletedData || child.DeletedData
 		h.Nested = add(add(h.Nested, child.Counts), child.Nested)
-		if child.Rollback == runlog.RollbackIncomplete && plan.Phase(h.Phase) == plan.PhaseRollback {
+		if child.Rollback == runlog.RollbackIncomplete && h.Phase == plan.PhaseRollback {
 			h.Rollback = runlog.RollbackIncomplete
 		}
 		if child.Failure.HasCode(codes.OutsideValueChanged) && h.Failure != nil && h.Failure.LogicalID == ops[id].LogicalID {

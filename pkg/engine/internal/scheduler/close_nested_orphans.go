@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -48,28 +49,25 @@ func warnOfNestedOrphans(h *runlog.Header, ws *workingstate.State) {
 
 // keepRetainedAsOrphans makes orphans of the resources that the destroy of a nested stack has retained, as its own rollback would.
 func (c Closer) keepRetainedAsOrphans(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
-	if err := addRetainedAsOrphans(file, ops, ws); err != nil || !ws.Changed {
-		return err
+	addRetainedAsOrphans(file, ops, ws)
+	if !ws.Changed {
+		return nil
 	}
 	return c.saveInterim(ctx, h, file, ws)
 }
 
 // addRetainedAsOrphans is keepRetainedAsOrphans without the save. It includes the resources that keepIfNeeded has kept.
-func addRetainedAsOrphans(file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+func addRetainedAsOrphans(file planner.File, ops map[string]runlog.Op, ws *workingstate.State) {
 	for _, planned := range file.Plan.Operations {
 		op := ops[planned.ID]
-		if op.Action != string(plan.ActionForget) || plan.RoleOf(planned.ID).Old || op.Status != runlog.OpSucceeded {
+		if op.Action != plan.ActionForget || planned.Role().Old || op.Status != runlog.OpSucceeded {
 			continue
 		}
-		was, err := workingstate.DecodeResource(op.Before)
-		if err != nil {
-			return err
-		}
+		was := runstore.Resource(op.Before)
 		if was != nil && (diff.Retained(was.DeletionPolicy) || planned.Action == plan.ActionDelete) {
 			ws.AddOrphan(planned.LogicalID, was, op.FinishedAt)
 		}
 	}
-	return nil
 }
 
 // keepNestedOfPreview records the nested stacks of a preview that could not be created and still have state. The preview's destroy then
@@ -81,7 +79,7 @@ func (c Closer) keepNestedOfPreview(ctx context.Context, h *runlog.Header, file 
 	found := false
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		failedCreate := op.Status == runlog.OpFailed && op.Action == string(plan.ActionCreate)
+		failedCreate := op.Status == runlog.OpFailed && op.Action == plan.ActionCreate
 		if !failedCreate || !resourcetype.IsStack(op.Type) || op.ChildRun == "" {
 			continue
 		}

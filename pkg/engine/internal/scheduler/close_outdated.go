@@ -32,13 +32,10 @@ func warnOfOutdated(h *runlog.Header, file planner.File, ops map[string]runlog.O
 	var readers map[string][]string
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if !writesInRollback(op) || op.Action != string(plan.ActionUpdate) {
+		if !writesInRollback(op) || op.Action != plan.ActionUpdate {
 			continue
 		}
-		was, err := returnedTo(op, ops)
-		if err != nil {
-			return err
-		}
+		was := returnedTo(op, ops)
 		if readers == nil {
 			readers = dependentsIn(rec)
 		}

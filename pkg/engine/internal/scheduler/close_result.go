@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -30,7 +29,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	}
 	for _, planned := range file.Plan.Operations {
 		op, ok := ops[planned.ID]
-		if partOfUnfinishedReplacement(planned, replacements, ops) || (workingstate.IsFollowUp(planned.ID) && runstore.Unchanged(op)) {
+		if partOfUnfinishedReplacement(planned, replacements, ops) || (planned.Role().FollowUp && runstore.Unchanged(op)) {
 			continue
 		}
 		if !ok || later[planned.ID] && h.Command == runlog.CommandDeploy {
@@ -39,16 +38,16 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		}
 		switch op.Status {
 		case runlog.OpSucceeded:
-			if ops[planned.ID+plan.FirstSuffix].Status == runlog.OpSucceeded {
-				op.Action = string(plan.ActionReplace)
-			} else if planned.ID == op.LogicalID+plan.FirstSuffix && ops[op.LogicalID].Status == runlog.OpSucceeded {
+			if ops[operation.FirstID(planned.ID)].Status == runlog.OpSucceeded {
+				op.Action = plan.ActionReplace
+			} else if planned.ID == operation.FirstID(op.LogicalID) && ops[op.LogicalID].Status == runlog.OpSucceeded {
 				continue
 			}
-			if !plan.RoleOf(planned.ID).Old || !file.FinishesCleanup && deletesLeftover(planned, file.Plan) { // a replacement is counted once
+			if !planned.Role().Old || !file.FinishesCleanup && deletesLeftover(planned, file.Plan) { // a replacement is counted once
 				count(&counts, op)
 			}
-			byPolicy := planned.Action == plan.ActionForget && !plan.RoleOf(planned.ID).Old && slices.Contains(file.Retained, op.LogicalID)
-			forOrphan := planned.Action == plan.ActionDelete && op.Action == string(plan.ActionForget)
+			byPolicy := planned.Action == plan.ActionForget && !planned.Role().Old && slices.Contains(file.Retained, op.LogicalID)
+			forOrphan := planned.Action == plan.ActionDelete && op.Action == plan.ActionForget
 			if byPolicy || forOrphan {
 				counts.Retained++
 			}
@@ -84,7 +83,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		h.Footprint.Operated = hasBegunAny(ops)
 	}
 
-	interrupted := runstore.Stopped(first) && h.Status == runlog.StatusSettling && plan.Phase(h.Phase) != plan.PhaseRollback
+	interrupted := runstore.Stopped(first) && h.Status == runlog.StatusSettling && h.Phase != plan.PhaseRollback
 	if h.Failure == nil && first.Error != nil && !interrupted {
 		h.Failure = failureOf(first, file, runstore.Stopped(first) && isNested(*h))
 	}
@@ -105,7 +104,7 @@ func hasBegunAny(ops map[string]runlog.Op) bool {
 
 // failureOf returns the failure of a run that an operation has caused. onlyStopped is true if the real cause is in another run.
 func failureOf(op runlog.Op, file planner.File, onlyStopped bool) *runlog.Failure {
-	subject := fmt.Sprintf("%s %s (%s)", verb(plan.Action(op.Action)), file.Display.Label(op.LogicalID), op.Type)
+	subject := fmt.Sprintf("%s %s (%s)", verb(op.Action), file.Display.Label(op.LogicalID), op.Type)
 	failure := &runlog.Failure{Code: "operation_failed", Summary: subject + " failed", Detail: failureDetail(op.Error), LogicalID: op.LogicalID}
 	if onlyStopped {
 		failure.Code = codes.Stopped
@@ -138,7 +137,7 @@ func explainsBetter(op, other runlog.Op) bool {
 // partOfUnfinishedReplacement reports whether an operation would have deleted the old resource of a replacement that failed or was
 // skipped. The resource is counted once, with the result of that replacement.
 func partOfUnfinishedReplacement(planned plan.Operation, replacements map[string]bool, ops map[string]runlog.Op) bool {
-	id, old := strings.CutSuffix(planned.ID, plan.OldSuffix)
+	id, old := operation.CutOld(planned.ID)
 	return old && replacements[id] && ops[id].Status != runlog.OpSucceeded && ops[planned.ID].Status != runlog.OpFailed
 }
 
@@ -181,7 +180,7 @@ func verb(a plan.Action) string {
 // operation for the logical ID.
 func deletesLeftover(old plan.Operation, p plan.Plan) bool {
 	return old.Action == plan.ActionDelete && !slices.ContainsFunc(p.Operations, func(op plan.Operation) bool {
-		return op.LogicalID == old.LogicalID && !plan.RoleOf(op.ID).Old
+		return op.LogicalID == old.LogicalID && !op.Role().Old
 	})
 }
 
@@ -190,7 +189,7 @@ func count(c *runlog.Counts, op runlog.Op) {
 		c.Unchanged++
 		return
 	}
-	switch plan.Action(op.Action) {
+	switch op.Action {
 	case plan.ActionCreate:
 		c.Created++
 	case plan.ActionReplace:

@@ -5,10 +5,12 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -18,20 +20,20 @@ import (
 func nameRetained(h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		retains := slices.Contains(file.Retained, op.LogicalID) && op.Action != string(plan.ActionDelete)
-		if plan.RoleOf(id).Undo {
-			retains = op.Action == string(plan.ActionForget)
+		retains := slices.Contains(file.Retained, op.LogicalID) && op.Action != plan.ActionDelete
+		if operation.RoleOf(id).Undo {
+			retains = op.Action == plan.ActionForget
 		}
-		released := op.Action == string(plan.ActionReplace) && ops[id+plan.OldSuffix].Action == string(plan.ActionForget)
+		released := op.Action == plan.ActionReplace && ops[operation.OldID(id)].Action == plan.ActionForget
 		if released { // The operation that releases the old resource has the warning.
 			continue
 		}
 		if !retains || op.Status != runlog.OpSucceeded {
 			continue
 		}
-		was, err := workingstate.DecodeResource(op.Before)
-		if err != nil || was == nil {
-			continue // Applying the result has already decoded it.
+		was := runstore.Resource(op.Before)
+		if was == nil {
+			continue
 		}
 		warnIfReleased(h, file, ws, op.LogicalID, was)
 	}

@@ -45,11 +45,7 @@ func ReportStale(h *runlog.Header, file planner.File, ops map[string]runlog.Op, 
 			missed[op.LogicalID] = op.Unsent.Retry || op.Unsent.Gone
 		}
 		if nested && !file.Initial {
-			more, err := workingstate.Recreated(op)
-			if err != nil {
-				return err
-			}
-			names = append(names, more...)
+			names = append(names, workingstate.Recreated(op)...)
 		}
 	}
 	h.Recreated = physical.Mentioned(ws.Record.Outputs, collections.SortUnique(names))

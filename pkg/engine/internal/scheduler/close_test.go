@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -19,7 +20,7 @@ func TestCountsAddUp(t *testing.T) {
 		t.Errorf("the sum is %+v, want %+v", got, times(3))
 	}
 	var c runlog.Counts
-	count(&c, runlog.Op{Action: string(plan.ActionUpdate), Code: codes.Unchanged})
+	count(&c, runlog.Op{Action: plan.ActionUpdate, Code: codes.Unchanged})
 	if c != (runlog.Counts{Unchanged: 1}) {
 		t.Errorf("an update that has changed nothing: %+v", c)
 	}
@@ -40,10 +41,10 @@ func TestAReplacementThatDidNotSucceedIsCountedOnce(t *testing.T) {
 	} {
 		var file planner.File
 		file.Plan.Operations = []plan.Operation{
-			{ID: "A", Action: c.action, Phase: plan.PhaseForward}, {ID: "A" + plan.OldSuffix, Action: plan.ActionDelete, Phase: plan.PhaseCleanup},
+			{ID: "A", Action: c.action, Phase: plan.PhaseForward}, {ID: operation.OldID("A"), Action: plan.ActionDelete, Phase: plan.PhaseCleanup},
 		}
 		var h runlog.Header
-		Closer{}.Verdict(&h, file, map[string]runlog.Op{"A": {Status: c.status, Action: string(c.action)}, "A" + plan.OldSuffix: {Status: c.old}})
+		Closer{}.Verdict(&h, file, map[string]runlog.Op{"A": {Status: c.status, Action: c.action}, operation.OldID("A"): {Status: c.old}})
 		if h.Counts != c.want {
 			t.Errorf("%s %s, the old resource %s: %+v, want %+v", c.action, c.status, c.old, h.Counts, c.want)
 		}

@@ -38,7 +38,7 @@ func (c Closer) reportUnrestored(ctx context.Context, h *runlog.Header, file pla
 		}
 	}
 
-	if h.NotAllRestored() && h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback {
+	if h.NotAllRestored() && h.Command == runlog.CommandDeploy && h.Phase == plan.PhaseRollback {
 		h.Rollback = runlog.RollbackIncomplete
 	}
 	return nil
@@ -46,7 +46,7 @@ func (c Closer) reportUnrestored(ctx context.Context, h *runlog.Header, file pla
 
 // leftUnrestored reports whether an operation is a revert that has succeeded without restoring everything.
 func leftUnrestored(op runlog.Op) bool {
-	return op.NotInForce != nil && op.Status == runlog.OpSucceeded && plan.RoleOf(op.OpID).Undo
+	return op.NotInForce != nil && op.Status == runlog.OpSucceeded && op.Role().Undo
 }
 
 // reportFailedNested looks at a nested stack that has failed and rolled itself back. If that has not restored everything, it unsettles the

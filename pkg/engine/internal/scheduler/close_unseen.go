@@ -65,9 +65,8 @@ func keepsConfiguration(op runlog.Op) bool {
 		return true
 	}
 
-	// An entry that can't be decoded has already failed the save of the state.
-	before, _ := workingstate.DecodeResource(op.Before)
-	after, _ := workingstate.DecodeResource(op.After)
+	before := runstore.Resource(op.Before)
+	after := runstore.Resource(op.After)
 	if before == nil || after == nil || before.PhysicalID != after.PhysicalID {
 		return false
 	}
@@ -79,7 +78,7 @@ func keepsConfiguration(op runlog.Op) bool {
 
 // NoteUnstableTarget sets runlog.Header.UnstableTarget for a deploy that has failed or was interrupted.
 func (c Closer) NoteUnstableTarget(ctx context.Context, h *runlog.Header) (err error) {
-	if h.Command != runlog.CommandDeploy || plan.Phase(h.Phase) == plan.PhaseRollback || isNested(*h) {
+	if h.Command != runlog.CommandDeploy || h.Phase == plan.PhaseRollback || isNested(*h) {
 		return nil
 	}
 

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -18,8 +19,8 @@ func nameUnstable(h *runlog.Header, file planner.File, ops map[string]runlog.Op,
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		current := workingstate.Entry(rec, op.LogicalID)
-		written := op.Status == runlog.OpSucceeded && current != nil && current.PhysicalID == op.PhysicalID && op.Action != string(plan.ActionRecord)
-		if (written || op.ChildRun != "") && !plan.RoleOf(id).Old && !op.FinishedAt.Before(last[op.LogicalID].FinishedAt) {
+		written := op.Status == runlog.OpSucceeded && current != nil && current.PhysicalID == op.PhysicalID && op.Action != plan.ActionRecord
+		if (written || op.ChildRun != "") && !operation.RoleOf(id).Old && !op.FinishedAt.Before(last[op.LogicalID].FinishedAt) {
 			last[op.LogicalID] = op
 		}
 	}

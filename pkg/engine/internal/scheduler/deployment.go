@@ -368,7 +368,7 @@ func (t *DeploymentTurn) endOf(op runlog.Op, child runlog.Header) (runlog.Op, ru
 		ID:   runlog.EventID(t.Number, op.OpID, runlog.StackFinished, 0),
 		Type: runlog.StackFinished, RunID: t.Header.RunID, Root: t.Header.Root, Command: t.Header.Command, Wave: t.Number,
 		Stack: child.Stack.Name, Account: child.Stack.Account, Region: child.Stack.Region, LogicalID: op.LogicalID,
-		ResourceType: "stack", Action: op.Action, ChildRun: child.RunID,
+		ResourceType: "stack", Action: string(op.Action), ChildRun: child.RunID,
 		Result: child.Result, Counts: &child.Counts, Failure: child.Failure,
 		DurationMs: runstore.DurationMs(op.StartedAt, op.FinishedAt),
 	}

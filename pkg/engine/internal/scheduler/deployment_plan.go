@@ -7,12 +7,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // CleanupRun returns the ID of the run that does the deferred cleanup of a stack. root is request.Request.SaltedRoot.
 func CleanupRun(root string, stack addrs.StackRef) string {
-	return runstore.ChildRunID(root, stack.Name+plan.OldSuffix, stack)
+	return runstore.ChildRunID(root, operation.OldID(stack.Name), stack)
 }
 
 // PlanDeployment builds the operations of a deployment. cleanups has, for each stack whose cleanup is deferred, the stacks that must be
@@ -36,7 +37,7 @@ func PlanDeployment(req request.Request, command runlog.Command, children map[st
 	for i, s := range req.Stacks {
 		if readers, deferred := cleanups[s.ID()]; deferred {
 			op := stacks[i]
-			op.ID, op.ChildRun, op.DependsOn = op.ID+plan.OldSuffix, CleanupRun(req.SaltedRoot(), s.StackRef), []string{op.ID}
+			op.ID, op.ChildRun, op.DependsOn = operation.OldID(op.ID), CleanupRun(req.SaltedRoot(), s.StackRef), []string{op.ID}
 			for _, id := range readers {
 				op.DependsOn = append(op.DependsOn, operationOf[id])
 			}
@@ -56,11 +57,11 @@ func PlanDeployment(req request.Request, command runlog.Command, children map[st
 func orderCleanups(p plan.Plan) {
 	deferred := map[string]bool{}
 	for _, op := range p.Operations {
-		deferred[op.ID] = op.Kind == plan.KindStack && plan.RoleOf(op.ID).Old
+		deferred[op.ID] = op.Kind == plan.KindStack && op.Role().Old
 	}
 	for i, op := range p.Operations {
 		for _, reader := range op.DependsOn {
-			cleanup := reader + plan.OldSuffix
+			cleanup := operation.OldID(reader)
 			if deferred[op.ID] && deferred[cleanup] && !p.WithDependents([]string{op.ID})[cleanup] {
 				p.Operations[i].DependsOn = append(p.Operations[i].DependsOn, cleanup)
 			}

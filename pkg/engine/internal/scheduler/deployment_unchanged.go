@@ -50,7 +50,7 @@ func (t *DeploymentTurn) justBecameReady(planned plan.Operation) bool {
 	}
 	return t.Number == 1 || slices.ContainsFunc(planned.DependsOn, func(id string) bool {
 		op := t.Ops[id]
-		return op.Wave == t.Number || op.Kind == string(plan.KindAsset) && op.Wave == t.Number-1
+		return op.Wave == t.Number || op.Kind == plan.KindAsset && op.Wave == t.Number-1
 	})
 }
 

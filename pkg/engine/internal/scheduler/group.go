@@ -47,7 +47,7 @@ func orderPrunes(p plan.Plan, stacks []request.Stack, operationOf map[string]str
 		prune.Action = plan.ActionDestroy
 		later := p.WithDependents([]string{prune.ID})
 		for _, op := range p.Operations {
-			if op.Kind == plan.KindStack && plan.RoleOf(op.ID).Old && !later[op.ID] {
+			if op.Kind == plan.KindStack && op.Role().Old && !later[op.ID] {
 				prune.DependsOn = append(prune.DependsOn, op.ID)
 			}
 		}

@@ -19,7 +19,7 @@ import (
 func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, ops map[string]runlog.Op, ws *workingstate.State) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		unknown := runstore.NotRepeated(op) && op.Action == string(plan.ActionUpdate)
+		unknown := runstore.NotRepeated(op) && op.Action == plan.ActionUpdate
 		betweenAttempts := (runstore.MayHaveUpdated(op) || op.Unfinished) && retry.Due(op)
 		if !unknown && !betweenAttempts {
 			continue
@@ -28,14 +28,8 @@ func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, 
 		if err != nil {
 			return err
 		}
-		before, err := workingstate.DecodeResource(op.Before)
-		if err != nil {
-			return err
-		}
-		attempted, err := workingstate.DecodeResource(op.After)
-		if err != nil {
-			return err
-		}
+		before := runstore.Resource(op.Before)
+		attempted := runstore.Resource(op.After)
 
 		switch current := ws.Record.Resources[op.LogicalID]; {
 		case !physical.SameID(current, before):

@@ -55,7 +55,7 @@ func (s *StackTurn) chain(ctx context.Context, heads []string, failed bool) (lin
 // link prepares an operation that follows another one in the chain of head. It returns false if the operation needs a turn of its own. That is also
 // the answer to any error, which that turn then reports.
 func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.Operation) (link runstore.Link, ok bool) {
-	if resourcetype.IsStack(before.Type) || resourcetype.IsStack(planned.Type) || plan.RoleOf(before.ID).Old || plan.RoleOf(planned.ID).Old {
+	if resourcetype.IsStack(before.Type) || resourcetype.IsStack(planned.Type) || before.Role().Old || planned.Role().Old {
 		return link, false
 	}
 	switch current := s.before(planned); {

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -79,8 +77,8 @@ func (t *DeploymentTurn) passWrites(ctx context.Context, planned plan.Operation,
 
 // policyWritten returns when an operation changed the permissions of a role, or the zero time if it did not.
 func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
-	permissions := func(raw json.RawMessage) (kept [5]any) {
-		if r, _ := workingstate.DecodeResource(raw); r != nil {
+	permissions := func(entry runlog.Entry) (kept [5]any) {
+		if r := runstore.Resource(entry); r != nil {
 			for i, name := range []string{"Policies", "ManagedPolicyArns", "PermissionsBoundary", "PolicyDocument", "Roles"} {
 				kept[i] = r.Properties[name]
 			}
@@ -99,7 +97,7 @@ func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
 // writesOf returns what an operation has written. For a nested stack, those are the writes of its run.
 func writesOf(op runlog.Op) provider.Writes {
 	switch {
-	case op.Kind != string(plan.KindResource) || !changed(op):
+	case op.Kind != plan.KindResource || !changed(op):
 		return provider.Writes{}
 	case op.ChildRun != "":
 		return op.Writes
@@ -203,5 +201,5 @@ func predecessors(op plan.Operation) []string { return slices.Concat(op.DependsO
 
 // changed reports whether an operation has succeeded and changed a resource.
 func changed(op runlog.Op) bool {
-	return op.Status == runlog.OpSucceeded && !runstore.Unchanged(op) && op.Action != string(plan.ActionRecord)
+	return op.Status == runlog.OpSucceeded && !runstore.Unchanged(op) && op.Action != plan.ActionRecord
 }

@@ -33,7 +33,7 @@ func TestAPolicyThatIsAttachedLateIsNewToWhatFollows(t *testing.T) {
 	s := turnAt(5, map[string]runlog.Op{})
 	s.stackCache = &stackCache{byID: byID, attached: attachedTo(byID), working: &workingstate.State{Record: &state.Record{}}}
 	before := s.policyWrite("F")
-	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Kind: string(plan.KindResource), Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded, FinishedAt: throttledAt}
+	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Kind: plan.KindResource, Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded, FinishedAt: throttledAt}
 	s.update([]runlog.Op{s.Ops["Policy"]})
 	if !before.IsZero() || s.policyWrite("F").IsZero() {
 		t.Errorf("%v, then %v", before, s.policyWrite("F"))

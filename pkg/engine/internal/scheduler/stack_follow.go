@@ -8,10 +8,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -24,7 +24,7 @@ import (
 
 // follow puts the IDs and attributes that the rollback has given to an operation's dependencies into its properties. before is the entry
 // that the operation starts from.
-func (s *StackTurn) follow(planned plan.Operation, in *runstore.OperationInput, before *state.Resource) error {
+func (s *StackTurn) follow(planned plan.Operation, in *runstore.OperationInput, before *state.Resource) {
 	restored := in.Properties
 	for _, id := range in.Dependencies {
 		for _, undo := range s.rollbackOf(id) {
@@ -33,27 +33,24 @@ func (s *StackTurn) follow(planned plan.Operation, in *runstore.OperationInput, 
 			if now == nil || !writesInRollback(op) {
 				continue
 			}
-			was, err := returnedTo(op, s.Ops)
-			if err != nil {
-				return err
-			}
-			followed := withSuccessor(in.Properties, was, now)
-			if op.Action == string(plan.ActionUpdate) && planned.Action == plan.ActionUpdate && s.needsReplacement(planned.Type, in.Properties, followed) {
+			followed := withSuccessor(in.Properties, returnedTo(op, s.Ops), now)
+			if op.Action == plan.ActionUpdate && planned.Action == plan.ActionUpdate && s.needsReplacement(planned.Type, in.Properties, followed) {
 				continue // No plan has shown that replacement.
 			}
 			in.Properties = followed
 		}
 	}
+
 	// A reader would be updated or replaced for nothing if it followed a new version with the content of the one that it has.
 	name := provider.RestoredAttribute(planned.Type)
 	if name == "" || planned.Action != plan.ActionUpdate || !reflect.DeepEqual(restored, in.Properties) {
-		return nil
+		return
 	}
-	was, err := workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
+
+	was := runstore.Resource(s.Ops[planned.Undoes].Before)
 	if physical.SameID(was, before) && was.Attributes[name] != nil {
 		in.Restored = map[string]any{name: was.Attributes[name]}
 	}
-	return err
 }
 
 // rollbackOf returns the IDs of the rollback's operations on a resource.
@@ -75,16 +72,17 @@ func (s *StackTurn) needsReplacement(typeName string, from, to map[string]any) b
 
 // writesInRollback reports whether an operation of a rollback has updated or created a resource.
 func writesInRollback(op runlog.Op) bool {
-	removes := op.Action == string(plan.ActionDelete) || op.Action == string(plan.ActionForget)
-	return plan.RoleOf(op.OpID).Undo && changed(op) && !removes
+	removes := op.Action == plan.ActionDelete || op.Action == plan.ActionForget
+	return op.Role().Undo && changed(op) && !removes
 }
 
 // returnedTo returns the entry that an operation of a rollback was meant to bring back. It has the values that the readers know.
-func returnedTo(op runlog.Op, ops map[string]runlog.Op) (*state.Resource, error) {
-	if undone, reverts := ops[strings.TrimSuffix(op.OpID, plan.UndoSuffix)]; reverts {
-		return workingstate.DecodeResource(undone.Before)
+func returnedTo(op runlog.Op, ops map[string]runlog.Op) *state.Resource {
+	id, _ := operation.CutUndo(op.OpID)
+	if undone, reverts := ops[id]; reverts {
+		return runstore.Resource(undone.Before)
 	}
-	return workingstate.DecodeResource(op.Before)
+	return runstore.Resource(op.Before)
 }
 
 // withSuccessor replaces the ID and the attributes of one entry with those of another. was may be nil.

@@ -26,7 +26,7 @@ func (s *StackTurn) guards(in runstore.OperationInput, before *state.Resource) (
 
 	// A rollback and a replacement overwrite the stack's own policy.
 	mayArrive := op.Action == plan.ActionCreate || op.Action == plan.ActionUpdate
-	if mayArrive && !plan.RoleOf(op.ID).Undo && slot.Occupies(op.Type) {
+	if mayArrive && !op.Role().Undo && slot.Occupies(op.Type) {
 		guards.Targets = !s.createsTargets(op) && !s.holdsSlots(in)
 	}
 	return guards

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -17,7 +16,7 @@ func (s *StackTurn) stillOwned(planned plan.Operation, deleted *state.Resource) 
 	if s.sparesStore(planned, deleted) {
 		return true
 	}
-	if deleted == nil || strings.HasSuffix(planned.ID, plan.FirstSuffix) {
+	if deleted == nil || planned.Role().First {
 		return false
 	}
 	if s.slotStillHeld(planned, deleted) || s.linksStay(planned, deleted) || s.customStillUsed(planned, deleted) {

@@ -53,7 +53,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 		}
 		return true, s.end(ctx, planned, "", current, nil)
 	}
-	if current == nil && workingstate.IsFollowUp(planned.ID) {
+	if current == nil && planned.Role().FollowUp {
 		return true, s.end(ctx, planned, codes.Unchanged, nil, nil)
 	}
 	in, err := s.input(ctx, planned)

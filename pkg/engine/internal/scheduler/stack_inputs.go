@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -33,7 +32,7 @@ import (
 // before returns the state entry that an operation starts from: the resource's current entry, or the entry of the old resource that it
 // deletes. It returns nil if there is none.
 func (s *StackTurn) before(planned plan.Operation) *state.Resource {
-	if plan.RoleOf(planned.ID).Old && !s.finishes(planned) {
+	if planned.Role().Old && !s.finishes(planned) {
 		for _, old := range s.working.Cleanup {
 			if provider.IsCustom(planned.Type) && old.LogicalID != planned.LogicalID {
 				continue // a handler may return one physical ID for several resources
@@ -101,7 +100,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.Operation, in.Attempt, in.Format = planned, s.Attempt(planned.ID), s.working.Record.Version
 	in.Schema = s.File.Facts.Types[planned.Type]
 	in.Origin = s.File.Display.Origins[planned.LogicalID]
-	if !plan.RoleOf(planned.ID).Undo {
+	if !planned.Role().Undo {
 		in.Pinned = s.File.Pinned[planned.LogicalID]
 		if version := s.Request.Stacks[0].Restore.Of(in.Stack).Version; version != nil {
 			in.Revision = new(version.Revisions[planned.LogicalID])
@@ -117,7 +116,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.Uncounted = retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
 	if before != nil {
-		raw, err := format.Marshal(before)
+		raw, err := runstore.EncodeEntry(before)
 		if err != nil {
 			return in, fmt.Errorf("encoding the state of %s: %w", planned.LogicalID, err)
 		}
@@ -137,14 +136,14 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.OwnStack = planner.PrefersOwnStack(s.Request.Options, planned.LogicalID, planned.Type, before)
 	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
 	switch {
-	case planned.Action == plan.ActionDelete && before != nil && before.ResourceType != planned.Type && plan.RoleOf(planned.ID) == (plan.Role{}):
+	case planned.Action == plan.ActionDelete && before != nil && before.ResourceType != planned.Type && planned.Role().Applies():
 		why := fmt.Sprintf("it is %s (%s) now, and the plan deletes a resource of type %s", before.PhysicalID, before.ResourceType, planned.Type)
 		return in, intrinsic.InResource(diag.Errorf("another process has replaced the resource during the run",
 			why).WithCode("state_conflict"), planned.LogicalID)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
 		return in, s.addSentSecrets(ctx, &in, before)
-	case plan.RoleOf(planned.ID).Undo:
+	case planned.Role().Undo:
 		if planned.DeleteFirst && before != nil {
 			in.FinalSnapshot = s.finalSnapshot(planned, before, before.UpdateReplacePolicy)
 		}
@@ -152,9 +151,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		if err := s.undoInput(ctx, planned, &in); err != nil {
 			return in, err
 		}
-		if err := s.follow(planned, &in, before); err != nil {
-			return in, err
-		}
+		s.follow(planned, &in, before)
 		if err := s.resendInRollback(ctx, planned, &in, before); err != nil {
 			return in, err
 		}
@@ -345,7 +342,7 @@ func nameFor(ws *workingstate.State, in *runstore.OperationInput, planned plan.O
 
 // mustReplace reports whether an earlier attempt has settled that a speculative replacement is necessary.
 func mustReplace(last runlog.Op) bool {
-	return last.Stage == retry.StageNotUpdatable || last.Action == string(plan.ActionReplace)
+	return last.Stage == retry.StageNotUpdatable || last.Action == plan.ActionReplace
 }
 
 // reassessed returns the operation on an existing resource with the action that it needs, now that its properties are resolved. The action
@@ -355,7 +352,7 @@ func reassessed(t *schema.Type, planned plan.Operation, before *state.Resource, 
 	if before == nil || planned.Action != plan.ActionUpdate && planned.Action != plan.ActionReplace {
 		return planned
 	}
-	if plan.RoleOf(planned.ID).Undo {
+	if planned.Role().Undo {
 		if planned.Action == plan.ActionUpdate && reflect.DeepEqual(before.Properties, props) {
 			planned.Action = plan.ActionRecord
 		}

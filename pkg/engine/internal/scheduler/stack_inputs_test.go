@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -51,7 +52,7 @@ func TestTheActionOfAnOperationOnceItsValuesAreKnown(t *testing.T) {
 	replace := plan.Operation{ID: "A", LogicalID: "A", Type: topicType, Action: plan.ActionReplace, DeleteFirst: true}
 	with := func(op plan.Operation, fn func(*plan.Operation)) plan.Operation { fn(&op); return op }
 	speculative := with(replace, func(op *plan.Operation) { op.Speculative = true })
-	undo := with(update, func(op *plan.Operation) { op.ID = "A" + plan.UndoSuffix })
+	undo := with(update, func(op *plan.Operation) { op.ID = operation.UndoID("A") })
 	for _, c := range []struct {
 		name        string
 		planned     plan.Operation

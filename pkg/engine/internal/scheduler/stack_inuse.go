@@ -24,7 +24,7 @@ func (s *StackTurn) prepareForInUse(ctx context.Context, in *runstore.OperationI
 
 	if !retry.WasInUse(s.Ops[planned.ID]) {
 		name := planned.LogicalID
-		if plan.RoleOf(planned.ID).Old {
+		if planned.Role().Old {
 			name = r.PhysicalID
 		}
 		in.InUseAdvice = "If the delete can't succeed, cancel the run and run " + addrs.RemoveCommand(s.Header.Stack, name) +

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
@@ -133,7 +134,7 @@ func (s *StackTurn) linksStay(planned plan.Operation, deleted *state.Resource) b
 func (s *StackTurn) linkStays(planned plan.Operation, l slot.Link) bool {
 	return s.declaredByAnother(planned, l, func(id string) bool {
 		if planned.Phase == plan.PhaseRollback {
-			id += plan.UndoSuffix
+			id = operation.UndoID(id)
 		}
 		other, changes := s.byID[id]
 		return !changes || (other.Action != plan.ActionDelete && s.Ops[id].Status.Ended())

@@ -25,7 +25,7 @@ import (
 // keepIfNeeded ends a delete of a rollback without a further request if an orphan needs its resource, and reports whether it did. It is
 // called before each attempt. current may be nil.
 func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, current *state.Resource) (bool, error) {
-	role := plan.RoleOf(planned.ID)
+	role := planned.Role()
 	destroys := nested.DestroysInRollback(s.Request)
 	isStack := resourcetype.IsStack(planned.Type)
 	refused := retry.InUse(s.Ops[planned.ID])
@@ -35,9 +35,7 @@ func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, cu
 		return false, nil
 	}
 	if destroys {
-		if err := addRetainedAsOrphans(s.File, s.Ops, s.working); err != nil {
-			return false, err
-		}
+		addRetainedAsOrphans(s.File, s.Ops, s.working)
 	}
 	orphans := s.working.Record.Orphans
 	if isStack {

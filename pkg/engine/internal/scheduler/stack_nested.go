@@ -180,7 +180,7 @@ func (s *StackTurn) nothingToFinish(ctx context.Context, planned plan.Operation)
 // itemOf returns the item that starts the execution of a nested stack's run.
 func (s *StackTurn) itemOf(ctx context.Context, id string, child runlog.Header) (it step.Item, err error) {
 	it = waveItem(s.byID[id])
-	it.Kind = string(plan.KindStack)
+	it.Kind = plan.KindStack
 	it.ChildRun = child.RunID
 	it.Execution, err = s.Runs.Execution(ctx, child)
 	return it, err

@@ -68,7 +68,7 @@ func (s *StackTurn) learn(before map[string]plan.Pace) map[string]plan.Pace {
 	for _, op := range s.Recent {
 		// Count the operations that ended in the last wave, and those that it left open because of throttling.
 		busy := op.Doubts > 0 && op.Doubt == provider.KindThrottled && op.Wave == s.Number-1
-		if op.Kind != string(plan.KindResource) || !busy && (!op.Status.Ended() || known[workingstate.AttemptKey(op)]) {
+		if op.Kind != plan.KindResource || !busy && (!op.Status.Ended() || known[workingstate.AttemptKey(op)]) {
 			continue
 		}
 		known[workingstate.AttemptKey(op)] = true

@@ -24,7 +24,7 @@ func turnAt(n int, ops map[string]runlog.Op) *StackTurn {
 func TestWhichResultsSlowAServiceDown(t *testing.T) {
 	began := throttledAt.Add(-time.Minute)
 	op := func(fn func(*runlog.Op)) runlog.Op {
-		o := runlog.Op{OpID: "A", Kind: string(plan.KindResource), Status: runlog.OpIntent, Doubts: 1, Doubt: provider.KindThrottled, Wave: 4, Attempt: 1, StartedAt: began}
+		o := runlog.Op{OpID: "A", Kind: plan.KindResource, Status: runlog.OpIntent, Doubts: 1, Doubt: provider.KindThrottled, Wave: 4, Attempt: 1, StartedAt: began}
 		fn(&o)
 		return o
 	}
@@ -44,7 +44,7 @@ func TestWhichResultsSlowAServiceDown(t *testing.T) {
 			o.Status, o.Doubts, o.Error = runlog.OpFailed, 0, &runlog.OpError{Kind: provider.KindInvalid}
 		}), false},
 		{"it has taken it", op(func(o *runlog.Op) { o.Status, o.Doubts = runlog.OpSucceeded, 0 }), false},
-		{"an asset", op(func(o *runlog.Op) { o.Kind = string(plan.KindAsset) }), false},
+		{"an asset", op(func(o *runlog.Op) { o.Kind = plan.KindAsset }), false},
 	} {
 		paces := turnAt(5, map[string]runlog.Op{"A": c.op}).learn(nil)
 		if p, slowed := paces["SNS"]; p.Limited() != c.slows || slowed != c.slows || len(paces) > 1 {
@@ -65,7 +65,7 @@ func TestACallThatIsRetriedWaitsForItsServiceAndAPollDoesNot(t *testing.T) {
 		op   runlog.Op
 		goes int
 	}{{runlog.Op{Status: runlog.OpIntent, Doubts: 1}, 0}, {runlog.Op{Status: runlog.OpIntent}, 1}, {runlog.Op{Status: runlog.OpRunning, Doubts: 1}, 1}} {
-		s := turnAt(5, map[string]runlog.Op{"A": c.op, "C": {OpID: "A", Kind: string(plan.KindResource), Status: runlog.OpSucceeded}})
+		s := turnAt(5, map[string]runlog.Op{"A": c.op, "C": {OpID: "A", Kind: plan.KindResource, Status: runlog.OpSucceeded}})
 		s.Last.Paces = map[string]plan.Pace{"SNS": {PerSecond: 1, At: throttledAt}}
 		if got, _ := s.pace(t.Context(), plan.Wave{Poll: []string{"A"}}); len(got.Poll) != c.goes || s.Decision.Paces["SNS"].PerSecond != 2 {
 			t.Errorf("%+v: %+v at %+v", c.op, got, s.Decision.Paces)

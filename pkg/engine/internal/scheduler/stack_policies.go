@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -23,17 +22,17 @@ func setResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource, in 
 		in.UpdatePolicy, _, err = planner.ResolveResourcePolicy(resolver, res, "UpdatePolicy", res.UpdatePolicy, in.OwnStack)
 		if err == nil && resourcetype.HasShards(res.Type) {
 			policy, _ := resolver.Resolve(res.UpdatePolicy, "UpdatePolicy") // It has just been resolved without an error.
-			err = routeResharding(in, policy)
+			routeResharding(in, policy)
 		}
 	}
 	return err
 }
 
 // routeResharding sends an update that changes a cache's shards under the given policy through a CloudFormation stack of its own.
-func routeResharding(in *runstore.OperationInput, policy any) error {
-	before, err := workingstate.DecodeResource(in.Before)
-	if before == nil || err != nil {
-		return err
+func routeResharding(in *runstore.OperationInput, policy any) {
+	before := runstore.Resource(in.Before)
+	if before == nil {
+		return
 	}
 
 	edit := resourcetype.Edit{Type: in.Operation.Type, Before: before.Properties, After: in.Properties, UpdatePolicy: policy}
@@ -41,7 +40,6 @@ func routeResharding(in *runstore.OperationInput, policy any) error {
 		in.OwnStack = true
 		in.UpdatePolicy = map[string]any{resourcetype.OnlineResharding: true}
 	}
-	return nil
 }
 
 // setRollbackPolicy gives the rollback of an Auto Scaling group the UpdatePolicy of the run's template, so that the instances which the
@@ -50,7 +48,8 @@ func routeResharding(in *runstore.OperationInput, policy any) error {
 func (s *StackTurn) setRollbackPolicy(ctx context.Context, in *runstore.OperationInput, before *state.Resource) error {
 	if resourcetype.HasShards(in.Operation.Type) && in.Operation.Action == plan.ActionUpdate {
 		// Shards that were changed in place are changed back in the same way.
-		return routeResharding(in, map[string]any{resourcetype.OnlineResharding: true})
+		routeResharding(in, map[string]any{resourcetype.OnlineResharding: true})
+		return nil
 	}
 	if !resourcetype.Of(in.Operation.Type).Policies.LaunchesInstances || in.Operation.Action != plan.ActionUpdate {
 		return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/livemodel"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -31,7 +32,7 @@ import (
 // the properties that refer to the recreated resource. in must have its properties, and the action that they alone would need.
 func (s *StackTurn) resendStale(ctx context.Context, planned plan.Operation, in *runstore.OperationInput, before *state.Resource) error {
 	if last := s.Ops[planned.ID]; foundGone(planned, last) {
-		recreateGone(in, plan.Action(last.Action))
+		recreateGone(in, last.Action)
 		return nil
 	}
 	names := s.working.Stale[planned.LogicalID].Names
@@ -95,7 +96,7 @@ func (s *StackTurn) mayKeepReference(planned plan.Operation) bool {
 
 // foundGone reports whether an earlier attempt of an operation has found its resource gone, and has begun to create it.
 func foundGone(planned plan.Operation, last runlog.Op) bool {
-	return last.Stage == retry.StageDeleted && planned.Action != plan.ActionCreate && (!planned.DeleteFirst || last.Action == string(plan.ActionCreate))
+	return last.Stage == retry.StageDeleted && planned.Action != plan.ActionCreate && (!planned.DeleteFirst || last.Action == plan.ActionCreate)
 }
 
 // recreateGone turns an operation into a create or a replacement whose old resource is deleted already.
@@ -106,7 +107,7 @@ func recreateGone(in *runstore.OperationInput, action plan.Action) {
 	in.Attempted = nil
 	in.Resend.Gone = true
 	if action == plan.ActionCreate {
-		in.Before = nil
+		in.Before = runlog.Entry{}
 	}
 }
 
@@ -119,9 +120,9 @@ func (s *StackTurn) actionForGone(planned plan.Operation) plan.Action {
 	}
 	for _, id := range s.File.Dependencies[planned.LogicalID] {
 		switch op := s.Ops[id]; {
-		case op.Action == string(plan.ActionReplace) && changed(op), len(op.Recreated) > 0, changed(s.Ops[id+plan.FirstSuffix]):
+		case op.Action == plan.ActionReplace && changed(op), len(op.Recreated) > 0, changed(s.Ops[operation.FirstID(id)]):
 			return plan.ActionReplace
-		case op.Action == string(plan.ActionCreate):
+		case op.Action == plan.ActionCreate:
 			action = plan.ActionCreate
 		}
 	}
@@ -166,7 +167,7 @@ const reasonSecret = "that needs a secret which this run does not have"
 
 // resendInRollback is resendStale for an operation of a rollback.
 func (s *StackTurn) resendInRollback(ctx context.Context, planned plan.Operation, in *runstore.OperationInput, before *state.Resource) error {
-	followUp := workingstate.IsFollowUp(planned.ID)
+	followUp := planned.Role().FollowUp
 	_, stale := s.working.Stale[planned.LogicalID]
 	same := before != nil && in.Attempted == nil && in.Secrets == nil && reflect.DeepEqual(before.Properties, in.Properties)
 	if same && planned.Action == plan.ActionUpdate && (followUp || (stale && !in.Nested() && in.Former == nil && in.Restores == nil)) {
@@ -203,18 +204,15 @@ func (s *StackTurn) resendInRollback(ctx context.Context, planned plan.Operation
 }
 
 // withFollowUps adds the follow-ups to the plan of the automatic rollback.
-func (s *StackTurn) withFollowUps(undo plan.Plan) (plan.Plan, error) {
+func (s *StackTurn) withFollowUps(undo plan.Plan) plan.Plan {
 	reverted := map[string]workingstate.Reverted{}
 	for _, op := range undo.Operations {
 		if op.Undoes == "" {
 			continue
 		}
-		before, err := workingstate.DecodeResource(s.Ops[op.Undoes].Before)
-		if err != nil {
-			return undo, err
-		}
+		before := runstore.Resource(s.Ops[op.Undoes].Before)
 		reverted[op.Undoes] = workingstate.Reverted{Before: before, Recreated: s.Ops[op.Undoes].Recreated}
 	}
 	undo, _ = workingstate.FollowUps{Record: s.working.Record, Reverted: reverted, Stale: s.working.StaleNames(nil), Types: s.File.Facts.Types}.Add(undo)
-	return undo, nil
+	return undo
 }

@@ -24,7 +24,7 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if op.Action == string(plan.ActionReplace) {
+		if op.Action == plan.ActionReplace {
 			old := secrets.Entry{Resource: outcome.Entries[0], Secrets: workingstate.SecretsIn(s.File.Masked, op.LogicalID)}
 			replacement := secrets.Entry{Resource: outcome.Entries[1], Secrets: op.Masked}
 			if outcome.SameHiddenSlots, err = s.Sealing.SameHiddenSlots(ctx, s.Header.Stack, old, replacement); err != nil {
@@ -33,10 +33,8 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 		}
 		done[id] = outcome
 	}
-	undo, err := s.withFollowUps(plan.BuildRollback(workingstate.AsExecuted(s.File.Plan, s.Ops), done))
-	if err != nil {
-		return err
-	}
+
+	undo := s.withFollowUps(plan.BuildRollback(workingstate.AsExecuted(s.File.Plan, s.Ops), done))
 	if err := runstore.PutOnce(ctx, s.Objects, runstore.RollbackKey(s.Header.RunID), &undo); err != nil {
 		return err
 	}
@@ -76,11 +74,10 @@ func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *r
 	}
 	takeOverRevert(in, s.before(planned))
 
-	was, err := workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
-	if was != nil {
+	if was := runstore.Resource(s.Ops[planned.Undoes].Before); was != nil {
 		s.noteSecretsAtRisk(ctx, in, was)
 	}
-	return err
+	return nil
 }
 
 // restoreInput gives a rollback operation the properties that the resource had before the run. If the update to revert
@@ -89,7 +86,7 @@ func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in
 	if planned.Action == plan.ActionCreate {
 		nameFor(s.working, in, planned, nil, s.freshSuffix(planned))
 	}
-	if workingstate.IsFollowUp(planned.ID) {
+	if planned.Role().FollowUp {
 		if current := s.before(planned); current != nil {
 			in.Restore(current)
 		}
@@ -102,10 +99,7 @@ func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in
 		return s.replayInput(ctx, entry, in)
 	}
 	undone := s.Ops[planned.Undoes]
-	was, err := workingstate.DecodeResource(undone.Before)
-	if err != nil {
-		return err
-	}
+	was := runstore.Resource(undone.Before)
 	if was == nil {
 		return fmt.Errorf("the journal does not have the state of %s from before the run", planned.LogicalID)
 	}
@@ -126,11 +120,11 @@ func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in
 // process has then saved its own resource under the logical ID, and the rollback must not remove that one.
 func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resource) bool {
 	undone := s.Ops[planned.Undoes]
-	if !runstore.TookEffect(undone) || undone.Action != string(plan.ActionCreate) && undone.Action != string(plan.ActionReplace) {
+	if !runstore.TookEffect(undone) || undone.Action != plan.ActionCreate && undone.Action != plan.ActionReplace {
 		return false
 	}
-	created, err := workingstate.DecodeResource(undone.After)
-	return err != nil || created != nil && !physical.SameID(created, current)
+	created := runstore.Resource(undone.After)
+	return created != nil && !physical.SameID(created, current)
 }
 
 // mayRollBack reports whether this run has a failure that it should roll back.

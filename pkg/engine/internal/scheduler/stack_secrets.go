@@ -53,10 +53,7 @@ func (s *StackTurn) restoreFromAttributes(ctx context.Context, in *runstore.Oper
 	if in.Secrets == nil || in.Nested() || len(s.withSecrets) == 0 {
 		return nil
 	}
-	earlier, err := s.stateBeforeRun()
-	if err != nil {
-		return err
-	}
+	earlier := s.stateBeforeRun()
 	places := s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.File.Masked)
 	return places.RestoreAttributes(ctx, in, earlier.Resources[in.Operation.LogicalID], workingstate.Readable(earlier))
 }
@@ -91,8 +88,8 @@ func (s *StackTurn) addSentSecrets(ctx context.Context, in *runstore.OperationIn
 		return nil
 	}
 
-	replaced, err := workingstate.DecodeResource(forward.Before)
-	isOld := plan.RoleOf(planned.ID).Old
+	replaced := runstore.Resource(forward.Before)
+	isOld := planned.Role().Old
 	switch {
 	case !isOld && op.PhysicalID == deleted.PhysicalID:
 		in.Attempted = forward.Properties
@@ -103,22 +100,19 @@ func (s *StackTurn) addSentSecrets(ctx context.Context, in *runstore.OperationIn
 			in.Attempted = jsonvalue.ReplaceIn(in.Attempted, path, sent)
 		}
 	}
-	return err
+	return nil
 }
 
 // stateBeforeRun returns the state with the entries that the run's updates and replacements started from.
-func (s *StackTurn) stateBeforeRun() (*state.Record, error) {
+func (s *StackTurn) stateBeforeRun() *state.Record {
 	earlier := workingstate.CopyRecord(s.working.Record, s.Header.Stack)
 	for id := range earlier.Resources {
-		was, err := workingstate.DecodeResource(s.Ops[id].Before)
-		if err != nil {
-			return nil, err
-		}
+		was := runstore.Resource(s.Ops[id].Before)
 		if was != nil {
 			earlier.Resources[id] = was
 		}
 	}
-	return earlier, nil
+	return earlier
 }
 
 // nestedUndoInput fills in the input of an operation that reverts what another run of this deployment did to a nested stack. The secrets in

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcepolicy"
@@ -33,17 +32,17 @@ func (s *StackTurn) signalsOf(resolver *intrinsic.Resolver, res *template.Resour
 
 // signalsAfterUndo is signalsOf for a delete or a rollback operation. It takes the metadata from the state.
 func (s *StackTurn) signalsAfterUndo(planned plan.Operation, before *state.Resource) *provider.Signals {
-	role := plan.RoleOf(planned.ID)
+	role := planned.Role()
 	if role.Old && (role.Undo || s.working.Record.Resources[planned.LogicalID] != nil) {
 		return nil // the receiver serves the other resource of the same logical ID
 	}
 	var restored *state.Resource
 	if entry, ok := s.File.Undone(planned); ok {
 		restored = entry.Before
-	} else if workingstate.IsFollowUp(planned.ID) {
+	} else if planned.Role().FollowUp {
 		restored = before
 	} else if role.Undo {
-		restored, _ = workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
+		restored = runstore.Resource(s.Ops[planned.Undoes].Before)
 	}
 	return s.recordedSignals(restored, before)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -25,7 +26,7 @@ func (s *StackTurn) slotStillHeld(planned plan.Operation, deleted *state.Resourc
 // hiddenSlotStillHeld is slotStillHeld for a replacement that a rollback removes, if a NoEcho value hides its slots.
 func (s *StackTurn) hiddenSlotStillHeld(ctx context.Context, planned plan.Operation, deleted *state.Resource) (bool, error) {
 	id := planned.LogicalID
-	if plan.RoleOf(planned.ID) != (plan.Role{Old: true, Undo: true}) {
+	if !planned.Role().RemovesReplacement() {
 		return false, nil
 	}
 
@@ -38,7 +39,7 @@ func (s *StackTurn) hiddenSlotStillHeld(ctx context.Context, planned plan.Operat
 // stays reports whether a phase of the run keeps the resource with a logical ID.
 func (s *StackTurn) stays(id string, phase plan.Phase) bool {
 	if phase == plan.PhaseRollback {
-		id += plan.UndoSuffix
+		id = operation.UndoID(id)
 	}
 	return s.byID[id].Action != plan.ActionDelete
 }

@@ -25,7 +25,7 @@ const failureGrace = 3 * time.Second
 // StopKeys returns the keys of the objects that stop a run, unless it follows the runs of nested stacks.
 func StopKeys(h runlog.Header) []string {
 	keys := runstore.CancelKeys(h.RunID, h.Root)
-	if isNested(h) && h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) != plan.PhaseRollback {
+	if isNested(h) && h.Command == runlog.CommandDeploy && h.Phase != plan.PhaseRollback {
 		keys = append(keys, runstore.FailedKey(h.RunID, h.Root, h.Stack))
 	}
 	return keys

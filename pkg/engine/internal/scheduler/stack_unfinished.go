@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -47,7 +47,7 @@ func (s *StackTurn) keepForUnfinished(ctx context.Context, planned plan.Operatio
 // unfinishedUser returns the logical ID of an unreverted resource or nested stack that may need what an operation of a rollback would
 // delete. Any of them may, whatever its dependencies are. It returns "" if there is none.
 func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
-	revertsStack := resourcetype.IsStack(planned.Type) && planned.Action == plan.ActionUpdate && !workingstate.IsFollowUp(planned.ID)
+	revertsStack := resourcetype.IsStack(planned.Type) && planned.Action == plan.ActionUpdate && !planned.Role().FollowUp
 	if planned.Phase != plan.PhaseRollback || (planned.Action != plan.ActionDelete && !revertsStack) {
 		return ""
 	}
@@ -67,7 +67,7 @@ func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
 func (s *StackTurn) unreverted() []string {
 	ids := unfinishedStacks(s.Ops)
 	for id, op := range s.Ops {
-		notReverted := plan.RoleOf(id).Undo && op.Status.Ended() && op.Status != runlog.OpSucceeded
+		notReverted := operation.RoleOf(id).Undo && op.Status.Ended() && op.Status != runlog.OpSucceeded
 		if notReverted && unfinished.Of(s.working.Record.Resources[op.LogicalID]) != nil {
 			ids = append(ids, op.LogicalID)
 		}

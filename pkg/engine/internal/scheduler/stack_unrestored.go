@@ -8,7 +8,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -38,9 +37,7 @@ func (s *StackTurn) keepForUnrestored(ctx context.Context, planned plan.Operatio
 		return false, err
 	}
 	if nested.DestroysInRollback(s.Request) {
-		if err := addRetainedAsOrphans(s.File, s.Ops, s.working); err != nil {
-			return false, err
-		}
+		addRetainedAsOrphans(s.File, s.Ops, s.working)
 	}
 
 	for _, left := range values {
@@ -126,9 +123,9 @@ func (s *StackTurn) unrestoredBy(ctx context.Context, runID string, ops map[stri
 
 // revertedValues returns the values that the failed deploy has given the properties which a revert has not restored.
 func (s *StackTurn) revertedValues(ctx context.Context, runID string, op runlog.Op) (values []leftValue, _ error) {
-	before, err := workingstate.DecodeResource(op.Before)
-	if err != nil || before == nil {
-		return nil, err
+	before := runstore.Resource(op.Before)
+	if before == nil {
+		return nil, nil
 	}
 	in, err := s.Waves.Operation(ctx, runID, op.Wave, op.OpID)
 	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {

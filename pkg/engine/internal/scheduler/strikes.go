@@ -30,7 +30,7 @@ func (t *Turn) Strike(ctx context.Context, byID map[string]plan.Operation) error
 		delete(t.Decision.Strikes, item.Op)
 		op, known := t.Ops[item.Op]
 		planned, ok := byID[item.Op]
-		if !ok || item.Kind == string(plan.KindStack) || known && !t.struck(op) {
+		if !ok || item.Kind == plan.KindStack || known && !t.struck(op) {
 			continue
 		}
 		n := t.Last.Strikes[item.Op] + 1
@@ -69,7 +69,7 @@ func (t *Turn) giveUp(ctx context.Context, op runlog.Op, times int, begun bool) 
 		return err
 	}
 	event := runlog.OpFail
-	if op.Kind == string(plan.KindAsset) {
+	if op.Kind == plan.KindAsset {
 		event = runlog.AssetFailed
 	}
 	t.Events.Operation(ctx, t.Header.RunID, t.About(), t.Ops[op.OpID], event)

@@ -48,7 +48,7 @@ func (t *Turn) BackOff(ctx context.Context) int {
 // forgiveStart keeps a throttled start of a stack's execution from being counted. DeploymentTurn.CheckChild adds a strike for every start
 // that left no execution, so forgiveStart subtracts one first.
 func (t *Turn) forgiveStart(item step.Item) {
-	if item.Kind != string(plan.KindStack) || !t.Throttled[item.Op] || t.Clock.Now().Sub(t.Ops[item.Op].StartedAt) >= startPatience {
+	if item.Kind != plan.KindStack || !t.Throttled[item.Op] || t.Clock.Now().Sub(t.Ops[item.Op].StartedAt) >= startPatience {
 		return
 	}
 	strikes := map[string]int{item.Op: 0}

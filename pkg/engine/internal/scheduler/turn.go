@@ -251,9 +251,9 @@ func (t *Turn) Ended(planned plan.Operation, status runlog.OpStatus, reason stri
 	now := t.Clock.Now()
 	attempt := t.Attempt(planned.ID)
 	return runlog.Op{
-		OpID: planned.ID, Kind: string(planned.Kind), Action: string(planned.Action),
+		OpID: planned.ID, Kind: planned.Kind, Action: planned.Action,
 		LogicalID: planned.LogicalID, Type: planned.Type, Attempt: attempt,
-		Token:  runstore.IdempotencyToken(t.Header.RunID, planned.ID, string(planned.Action), attempt),
+		Token:  runstore.IdempotencyToken(t.Header.RunID, planned.ID, planned.Action, attempt),
 		Status: status, Reason: reason, StartedAt: now, FinishedAt: now,
 		Version: t.Ops[planned.ID].Version,
 	}
@@ -332,7 +332,7 @@ func operationsByID(p plan.Plan) map[string]plan.Operation {
 
 // waveItem returns the item that represents an operation in the state machine.
 func waveItem(op plan.Operation) step.Item {
-	return step.Item{Kind: string(op.Kind), Op: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: string(op.Action)}
+	return step.Item{Kind: op.Kind, Op: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: op.Action}
 }
 
 // WriteWave stores the inputs of a wave, and returns the items that can run. If a duplicate invocation has stored the wave first, its
@@ -371,6 +371,6 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.Operati
 	return slices.DeleteFunc(items, func(it step.Item) bool {
 		_, ok := w.Operations[it.Op]
 		_, sibling := slices.BinarySearch(itemless, it.Op)
-		return sibling || (!ok && it.Kind != string(plan.KindStack))
+		return sibling || (!ok && it.Kind != plan.KindStack)
 	}), nil
 }

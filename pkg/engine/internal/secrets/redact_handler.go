@@ -49,7 +49,7 @@ func (m redactingProvider) changeProgress(ctx context.Context, req provider.Requ
 // gets only placeholders for them, and a rollback may follow an update that has replaced a secret.
 func (e earlier) allSentAgain(ctx context.Context, sent map[string]any) bool {
 	operation := e.refs.input.Operation
-	isForwardUpdate := operation.Action == plan.ActionUpdate && !plan.RoleOf(operation.ID).Undo
+	isForwardUpdate := operation.Action == plan.ActionUpdate && !operation.Role().Undo
 	if e.masked && (!isForwardUpdate || len(e.replaced) > 0 || jsonvalue.Contains(sent, secret.Mask)) {
 		return false
 	}

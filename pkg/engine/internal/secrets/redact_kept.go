@@ -55,7 +55,7 @@ func earlierSecrets(refs *references, req provider.Request) earlier {
 // withoutSealed returns the stored properties without the places of which the run knows every value that the resource may have had.
 func (r *references) withoutSealed(req provider.Request) map[string]any {
 	stored := r.before.Properties
-	if plan.RoleOf(r.input.Operation.ID).Undo && r.input.Secrets != nil && r.input.Secrets.Sealed == "" {
+	if r.input.Operation.Role().Undo && r.input.Secrets != nil && r.input.Secrets.Sealed == "" {
 		return stored // The values from before the deploy are unknown.
 	}
 

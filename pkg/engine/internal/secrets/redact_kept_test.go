@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // rejectsUpdates is a provider whose updates fail, and whose reads return live or unread.
@@ -75,7 +76,7 @@ func TestAFailedUpdateDoesNotQuoteThePreviousValueOfASecret(t *testing.T) {
 				t.Fatal(err)
 			}
 			input := runstore.OperationInput{
-				Operation: plan.Operation{Action: plan.ActionUpdate}, Before: before, Properties: c.sent,
+				Operation: plan.Operation{Action: plan.ActionUpdate}, Before: runlog.EntryOf(string(before)), Properties: c.sent,
 				Secrets: &runstore.OperationSecrets{Same: c.same},
 			}
 			failure := &provider.Error{Kind: cmp.Or(c.kind, provider.KindInvalid), Code: "Rejected", Message: c.message}
@@ -112,7 +113,7 @@ func TestAFailedDeleteDoesNotQuoteARotatedSecret(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionDelete, Type: c.typeName}, Before: before}
+			input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionDelete, Type: c.typeName}, Before: runlog.EntryOf(string(before))}
 			failure := &provider.Error{Kind: provider.KindFailed, Code: c.code, Message: "marker-old is in use"}
 			service := declinesDeletes{rejectsUpdates{failure: failure, live: object{"P": "marker-old"}}}
 			redacting, req, err := Vault{}.Reveal(t.Context(), service, input, provider.Request{Type: c.typeName})

@@ -66,7 +66,7 @@ func TestWhatWasSentBeforeAnUpdate(t *testing.T) {
 		"Custom::Thing":          {"Name": "new", "Description": "new", "Plain": "p"},
 	} {
 		vault := Vault{Secrets: newValues{}}.ForOperation("run", runlog.Op{})
-		input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionUpdate, Type: typeName}, Properties: recorded, Before: before}
+		input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionUpdate, Type: typeName}, Properties: recorded, Before: runlog.EntryOf(string(before))}
 		_, req, err := vault.Reveal(t.Context(), nil, input, provider.Request{Type: typeName, Properties: recorded, Previous: recorded})
 		if err != nil {
 			t.Fatal(err)

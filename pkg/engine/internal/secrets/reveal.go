@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,11 +102,7 @@ func Typed(input runstore.OperationInput, req provider.Request) provider.Request
 
 // entryOf returns the state entry that an operation starts from, or an empty one.
 func entryOf(input runstore.OperationInput) *state.Resource {
-	var before state.Resource
-	if len(input.Before) == 0 || runstore.Unmarshal(input.Before, &before) != nil {
-		return &state.Resource{}
-	}
-	return &before
+	return cmp.Or(runstore.Resource(input.Before), &state.Resource{})
 }
 
 // echoes returns the properties and attributes in which a service may return a secret that can't be redacted by value, because this run

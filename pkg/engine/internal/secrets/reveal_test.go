@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
@@ -29,7 +30,7 @@ func TestASecretThatCannotBeFoundByItsTextRedactsEverything(t *testing.T) {
 		t.Fatal(err)
 	}
 	in := runstore.OperationInput{
-		Properties: object{"Long": inVault, "Short": inVault, "Kept": "***", "Null": nil, "Other": "o"}, Before: before,
+		Properties: object{"Long": inVault, "Short": inVault, "Kept": "***", "Null": nil, "Other": "o"}, Before: runlog.EntryOf(string(before)),
 		Secrets: &runstore.OperationSecrets{Masked: map[string]string{"Long": "d", "Short": "d", "Kept": "d", "Null": "d"}},
 	}
 	clear := object{"Long": "marker-sealed", "Short": "abc", "Kept": "***", "Null": nil, "Other": "o"}
@@ -37,15 +38,15 @@ func TestASecretThatCannotBeFoundByItsTextRedactsEverything(t *testing.T) {
 	if d := cmp.Diff([]string{"Echoed", "Kept", "Seen", "Short"}, hide()); d != "" {
 		t.Errorf("hidden (-want +got):\n%s", d)
 	}
-	in.Before = nil
+	in.Before = runlog.Entry{}
 	if d := cmp.Diff([]string{"Kept", "Short"}, hide()); d != "" {
 		t.Errorf("hidden of a new resource (-want +got):\n%s", d)
 	}
-	in.Before = []byte(`"no record"`)
+	in.Before = runlog.EntryOf(`"no record"`)
 	if d := cmp.Diff([]string{"Kept", "Short"}, hide()); d != "" {
 		t.Errorf("hidden beside a damaged record (-want +got):\n%s", d)
 	}
-	in.Before, in.Secrets = before, nil
+	in.Before, in.Secrets = runlog.EntryOf(string(before)), nil
 	if len(hide()) != 0 {
 		t.Errorf("hidden without secrets: %v", hide())
 	}

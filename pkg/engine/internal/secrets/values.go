@@ -114,7 +114,7 @@ func send(in *runstore.OperationInput, path jsonvalue.Path, v runstore.PlaceValu
 // openPrevious decrypts the values of the entry that an operation starts from. It saves the request to KMS if a forward update has them all.
 func (vault Vault) openPrevious(ctx context.Context, input runstore.OperationInput) (values, error) {
 	places := input.Stored.Places()
-	if input.Secrets != nil && input.Operation.Action == plan.ActionUpdate && !plan.RoleOf(input.Operation.ID).Undo {
+	if input.Secrets != nil && input.Operation.Action == plan.ActionUpdate && !input.Operation.Role().Undo {
 		for _, path := range input.Secrets.Same {
 			delete(places, path.Key())
 		}

@@ -114,7 +114,7 @@ func TestTheWaitForTheOwnersLockTimesOut(t *testing.T) {
 func TestADeployOwnsTheResourcesThatItHasNotSavedYet(t *testing.T) {
 	for _, op := range []runlog.Op{
 		{Status: runlog.OpRunning, PhysicalID: "logs"},
-		{Status: runlog.OpSucceeded, After: []byte(`{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}`)},
+		{Status: runlog.OpSucceeded, After: runlog.EntryOf(`{"physicalId":"logs","resourceType":"AWS::Logs::LogGroup","properties":{}}`)},
 	} {
 		for _, command := range []runlog.Command{tasks.Import, tasks.StatePush} {
 			w := newWorld(t)

@@ -107,7 +107,7 @@ func (s *Session) Partial(d diag.Diagnostic) {
 
 // Token returns a client token that depends only on the run and on parts.
 func (s *Session) Token(parts ...string) string {
-	return runstore.IdempotencyToken(s.header.RunID, runstore.Digest(parts...), string(s.header.Command), 1)
+	return runstore.IdempotencyToken(s.header.RunID, runstore.Digest(parts...), s.header.Command, 1)
 }
 
 // Progress tells the caller what a long turn is doing. The run has one event for each message. It is safe for concurrent use.

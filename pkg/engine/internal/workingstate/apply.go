@@ -2,8 +2,6 @@ package workingstate
 
 import (
 	"bytes"
-	"encoding/json"
-	"fmt"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
@@ -26,7 +24,7 @@ const ReasonUnchanged = "nothing to change"
 //
 // again is true if the result has been applied before, so that a different entry can't be this run's. foreign is true if another tool has
 // written the state since this run last did.
-func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[string]runlog.Op, again, foreign bool) error {
+func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[string]runlog.Op, again, foreign bool) {
 	if !again && !runstore.Unchanged(op) {
 		ws.keepEarlierSecrets(op)
 	}
@@ -39,61 +37,42 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 		cleanup := ws.CleanupChanged
 		ws.Changed = false
 		ws.CleanupChanged = false
-		err := ws.applyFailure(op, planned, again, foreign)
+		ws.applyFailure(op, planned, again, foreign)
 		ws.Urgent = ws.Urgent || ws.Changed || ws.CleanupChanged
 		ws.Changed, ws.CleanupChanged = ws.Changed || changed, ws.CleanupChanged || cleanup
-		return err
+		return
 	case rollbackLeavesOld(op):
-		before, err := DecodeResource(op.Before)
-		ws.noteRefusedDelete(op, before)
-		return err
-	case op.Status != runlog.OpSucceeded || op.Kind != string(plan.KindResource):
-		return nil
+		ws.noteRefusedDelete(op, runstore.Resource(op.Before))
+		return
+	case op.Status != runlog.OpSucceeded || op.Kind != plan.KindResource:
+		return
 	}
-	before, after, err := beforeAndAfter(op)
-	if err != nil {
-		return err
-	}
+	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
 	switch {
-	case plan.RoleOf(op.OpID).Old:
+	case op.Role().Old:
 		ws.dropCleanupOf(op.LogicalID, before)
-		if retains := plan.RoleOf(op.OpID).Undo && op.Action == string(plan.ActionForget); retains && before != nil && !again {
+		if retains := op.Role().Undo && op.Action == plan.ActionForget; retains && before != nil && !again {
 			ws.makeRoomForOrphan(op.LogicalID, before)
 			ws.AddOrphan(op.LogicalID, before, op.FinishedAt)
 		}
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
-		return ws.applyDelete(op, planned, before, ops[planned.Undoes], again, foreign)
+		ws.applyDelete(op, planned, before, ops[planned.Undoes], again, foreign)
 	default:
 		// If another tool has restored the earlier entry, the entry alone does not show a conflict. So foreign counts as again.
 		ws.applyWrite(op, planned, before, after, again || foreign)
 		ws.noteUnstable(op, after)
-		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && !runstore.Unchanged(op) && physical.SameID(ws.Record.Resources[op.LogicalID], after) {
+		if op.Action != plan.ActionRecord && planned.Action != plan.ActionRecord && !runstore.Unchanged(op) && physical.SameID(ws.Record.Resources[op.LogicalID], after) {
 			ws.SetDigests(op.LogicalID, op.Masked)
 		}
 	}
-	return nil
-}
-
-// beforeAndAfter decodes a resource's entries from before and after an operation. Each is nil if the resource did not exist then.
-func beforeAndAfter(op runlog.Op) (before, after *state.Resource, err error) {
-	if before, err = DecodeResource(op.Before); err == nil {
-		after, err = DecodeResource(op.After)
-	}
-	if err != nil {
-		return nil, nil, fmt.Errorf("folding %s: %w", op.OpID, err)
-	}
-	return before, after, nil
 }
 
 // applyDelete removes a resource from the state. undone is the operation that op rolls back, if any. The rollback of a replacement restores
 // the old resource, which still exists because a run deletes old resources only after everything else has succeeded.
-func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state.Resource, undone runlog.Op, again, foreign bool) error {
+func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state.Resource, undone runlog.Op, again, foreign bool) {
 	var old *state.Resource
-	if undone.Action == string(plan.ActionReplace) && undone.Stage != retry.StageDeleted {
-		var err error
-		if old, err = DecodeResource(undone.Before); err != nil {
-			return fmt.Errorf("folding %s: %w", op.OpID, err)
-		}
+	if undone.Action == plan.ActionReplace && undone.Stage != retry.StageDeleted {
+		old = runstore.Resource(undone.Before)
 	}
 	current := ws.Record.Resources[op.LogicalID]
 	orphaned := before
@@ -111,7 +90,7 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 	if planned.TracksRetained && before != nil && ws.Record.Resources[op.LogicalID] == nil {
 		ws.trackRetained(op.LogicalID, before)
 	}
-	leaves := op.Action == string(plan.ActionForget) && (undone.Action == string(plan.ActionCreate) || old != nil)
+	leaves := op.Action == plan.ActionForget && (undone.Action == plan.ActionCreate || old != nil)
 	if now := ws.Record.Resources[op.LogicalID]; leaves && orphaned != nil && (now == nil || physical.SameID(now, old)) && !ws.orphaned(op.LogicalID, orphaned) {
 		if old != nil {
 			ws.makeRoomForOrphan(op.LogicalID, orphaned)
@@ -119,7 +98,6 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 		ws.addOrphan(op.LogicalID, orphaned, op.FinishedAt.UnixMilli())
 		ws.Changed = true
 	}
-	return nil
 }
 
 // orphaned reports whether the state lists a resource as an orphan.
@@ -144,7 +122,7 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 	case after == nil || equalResources(current, after):
 		return
 	case !again && equalResources(current, before):
-	case !again && before == nil && op.Stage == retry.StageDeleted && op.Action == string(plan.ActionCreate):
+	case !again && before == nil && op.Stage == retry.StageDeleted && op.Action == plan.ActionCreate:
 		// AWS had deleted the entry's resource together with another one.
 	case !again && current == nil && op.Stage == retry.StageDeleted:
 		// An earlier attempt deleted the old resource, and that result has been applied.
@@ -170,7 +148,7 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 // service chose to replace the resource, as the handler of a custom resource can
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html).
 func leavesOld(planned plan.Operation, op runlog.Op, before, after *state.Resource) bool {
-	switch plan.Action(op.Action) {
+	switch op.Action {
 	case plan.ActionReplace:
 		return !planned.Retain && op.Stage != retry.StageDeleted
 	case plan.ActionUpdate:
@@ -185,17 +163,14 @@ func leavesOld(planned plan.Operation, op runlog.Op, before, after *state.Resour
 
 // applyFailure applies a failed operation. It records the part of an update that took effect, drops an old resource that was deleted before
 // its replacement failed, and tracks a resource that a failed create left behind.
-func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, foreign bool) error {
-	before, after, err := beforeAndAfter(op)
-	if err != nil {
-		return err
-	}
+func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, foreign bool) {
+	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
 	ws.invalidateDigests(op)
 	ws.noteRefusedDelete(op, before)
 	ws.noteStripped(op, before)
-	if op.Action == string(plan.ActionUpdate) && op.After != nil && !op.Unfinished { // A retry has to start from the same entry.
+	if op.Action == plan.ActionUpdate && !op.After.IsZero() && !op.Unfinished { // A retry has to start from the same entry.
 		ws.applyWrite(op, planned, before, after, again || foreign)
-		return nil
+		return
 	}
 	if op.Stage == retry.StageDeleted {
 		switch current := ws.Record.Resources[op.LogicalID]; {
@@ -207,8 +182,8 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 			ws.Changed = true
 		}
 	}
-	if op.PhysicalID == "" || (op.Action != string(plan.ActionCreate) && op.Action != string(plan.ActionReplace)) {
-		return nil
+	if op.PhysicalID == "" || (op.Action != plan.ActionCreate && op.Action != plan.ActionReplace) {
+		return
 	}
 	remnant := after
 	if remnant == nil {
@@ -216,10 +191,9 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 		remnant = &state.Resource{PhysicalID: op.PhysicalID, ResourceType: op.Type, Properties: map[string]any{}}
 	}
 	if physical.SameID(ws.Record.Resources[op.LogicalID], remnant) {
-		return nil // a later attempt has created it
+		return // a later attempt has created it
 	}
 	ws.addRemnant(op.LogicalID, remnant)
-	return nil
 }
 
 // addRemnant schedules the deletion of a resource that was never in the state. Nothing can depend on it, so it is deleted before the next
@@ -268,18 +242,6 @@ func (ws *State) dropCleanupOf(id string, r *state.Resource) {
 		return physical.SameID(old.Resource, r) && (id == "" || id == old.LogicalID || !provider.IsCustom(r.ResourceType))
 	})
 	ws.CleanupChanged = ws.CleanupChanged || len(ws.Cleanup) != n
-}
-
-// DecodeResource decodes the Before or After of a runlog.Op. It returns nil if raw is empty.
-func DecodeResource(raw json.RawMessage) (*state.Resource, error) {
-	if len(raw) == 0 {
-		return nil, nil
-	}
-	r := new(state.Resource)
-	if err := runstore.Unmarshal(raw, r); err != nil {
-		return nil, fmt.Errorf("reading a resource's state: %w", err)
-	}
-	return r, nil
 }
 
 // equalResources compares two entries by their JSON, except for NameGenerationHigh. Two nil entries are equal.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -34,22 +35,18 @@ type Assets struct {
 }
 
 // note records whether an ended operation has deleted or retained a resource.
-func (a *Assets) note(op runlog.Op) error {
+func (a *Assets) note(op runlog.Op) {
 	succeeded := op.Status == runlog.OpSucceeded
 	switch {
-	case succeeded && op.Action == string(plan.ActionForget):
+	case succeeded && op.Action == plan.ActionForget:
 		a.forgotten = append(a.forgotten, op.LogicalID)
-	case succeeded && op.Action == string(plan.ActionDelete), op.Stage == retry.StageDeleted:
-		before, err := DecodeResource(op.Before)
-		if err != nil {
-			return err
-		}
+	case succeeded && op.Action == plan.ActionDelete, op.Stage == retry.StageDeleted:
+		before := runstore.Resource(op.Before)
 		if a.deleted == nil {
 			a.deleted = map[string][]*state.Resource{}
 		}
 		a.deleted[op.LogicalID] = append(a.deleted[op.LogicalID], before)
 	}
-	return nil
 }
 
 // assetsToSave returns the lists for the state that is about to be saved. It must be called before the sidecar's Cleanup is replaced.

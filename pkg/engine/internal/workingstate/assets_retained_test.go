@@ -13,15 +13,13 @@ import (
 func TestOnlyARetainedResourceIsNotedToKeepItsAssets(t *testing.T) {
 	var assets Assets
 	for _, op := range []runlog.Op{
-		{LogicalID: "Retained", Action: string(plan.ActionForget), Status: runlog.OpSucceeded},
-		{LogicalID: "Deleted", Action: string(plan.ActionDelete), Status: runlog.OpSucceeded},
-		{LogicalID: "NotDeleted", Action: string(plan.ActionDelete), Status: runlog.OpFailed},
-		{LogicalID: "Updated", Action: string(plan.ActionUpdate), Status: runlog.OpSucceeded},
+		{LogicalID: "Retained", Action: plan.ActionForget, Status: runlog.OpSucceeded},
+		{LogicalID: "Deleted", Action: plan.ActionDelete, Status: runlog.OpSucceeded},
+		{LogicalID: "NotDeleted", Action: plan.ActionDelete, Status: runlog.OpFailed},
+		{LogicalID: "Updated", Action: plan.ActionUpdate, Status: runlog.OpSucceeded},
 	} {
-		op.Before = []byte(`{"physicalId": "f", "resourceType": "AWS::Lambda::Function", "properties": {}}`)
-		if err := assets.note(op); err != nil {
-			t.Fatal(err)
-		}
+		op.Before = runlog.EntryOf(`{"physicalId": "f", "resourceType": "AWS::Lambda::Function", "properties": {}}`)
+		assets.note(op)
 	}
 	if !slices.Equal(assets.forgotten, []string{"Retained"}) {
 		t.Errorf("the retained resources are %v, want only Retained", assets.forgotten)

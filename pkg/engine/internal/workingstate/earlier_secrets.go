@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"bytes"
 	"maps"
 	"strings"
 
@@ -49,9 +48,9 @@ func (ws *State) SecretsOf(id string, r *state.Resource) plan.Secrets {
 
 // keepEarlierSecrets is called before the result of an operation changes the digests of its resource.
 func (ws *State) keepEarlierSecrets(op runlog.Op) {
-	role := plan.RoleOf(op.OpID)
-	removesForGood := op.Action == string(plan.ActionDelete) && !strings.HasSuffix(op.OpID, plan.FirstSuffix)
-	if role.Undo || role.Old || removesForGood || !bytes.Contains(op.Before, []byte(secret.Mask)) {
+	role := op.Role()
+	removesForGood := op.Action == plan.ActionDelete && !op.Role().First
+	if role.Undo || role.Old || removesForGood || !strings.Contains(op.Before.String(), secret.Mask) {
 		return
 	}
 

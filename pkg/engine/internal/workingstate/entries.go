@@ -1,11 +1,10 @@
 package workingstate
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -41,20 +40,17 @@ func TypeOf(r *state.Resource) string {
 }
 
 // SetRecords stores a resource's entries from before and after an operation in op, and sets its physical ID.
-func SetRecords(op *runlog.Op, before, after *state.Resource) error {
-	for _, r := range []struct {
-		from *state.Resource
-		to   *json.RawMessage
-	}{{before, &op.Before}, {after, &op.After}} {
-		if r.from == nil {
-			continue
-		}
-		raw, err := format.Marshal(r.from)
-		if err != nil {
-			return fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
-		}
-		*r.to = raw
+func SetRecords(op *runlog.Op, before, after *state.Resource) (err error) {
+	if before != nil {
+		op.Before, err = runstore.EncodeEntry(before)
 	}
+	if after != nil && err == nil {
+		op.After, err = runstore.EncodeEntry(after)
+	}
+	if err != nil {
+		return fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
+	}
+
 	if after != nil {
 		op.PhysicalID = after.PhysicalID
 	} else if before != nil {

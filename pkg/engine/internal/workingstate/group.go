@@ -103,21 +103,18 @@ func (ws *State) TrackedKeys() map[string]bool {
 }
 
 // noteForPreview records what an ended operation of a preview has created, retained and deleted. It is idempotent.
-func (ws *State) noteForPreview(op runlog.Op, planned plan.Operation) error {
-	if !ws.Group.Preview || op.Kind != string(plan.KindResource) {
-		return nil
+func (ws *State) noteForPreview(op runlog.Op, planned plan.Operation) {
+	if !ws.Group.Preview || op.Kind != plan.KindResource {
+		return
 	}
-	before, after, err := beforeAndAfter(op)
-	if err != nil {
-		return err
-	}
+	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
 	ws.groupChanged = true
-	action := plan.Action(op.Action)
+	action := op.Action
 	succeeded := runstore.TookEffect(op)
 	if before != nil && ws.Group.Disposable(stackgroup.KeyOf(before)) {
 		key := stackgroup.KeyOf(before)
 		// The rollback of a nested stack keeps its state if it has leftovers of its own.
-		rolledBack := action == plan.ActionDelete && resourcetype.IsStack(op.Type) && plan.RoleOf(op.OpID).Undo
+		rolledBack := action == plan.ActionDelete && resourcetype.IsStack(op.Type) && op.Role().Undo
 		switch {
 		case succeeded && (rolledBack || action == plan.ActionForget || planned.Retain && !physical.SameID(before, after)):
 			if !slot.Occupies(before.ResourceType) { // Another resource may have taken its slot.
@@ -134,12 +131,11 @@ func (ws *State) noteForPreview(op runlog.Op, planned plan.Operation) error {
 	if after != nil && ws.Group.Disposable(stackgroup.KeyOf(after)) {
 		ws.noteLogGroup(op.LogicalID, after)
 	}
-	return nil
 }
 
 // hasCreated reports whether an operation's physical ID is that of a resource which it has created, even if it has failed afterwards.
 func hasCreated(op runlog.Op, planned plan.Operation, before *state.Resource) bool {
-	creates := planned.Action == plan.ActionCreate || op.Action == string(plan.ActionReplace)
+	creates := planned.Action == plan.ActionCreate || op.Action == plan.ActionReplace
 	// A replacement that has turned out to be unnecessary ends with the resource that it began with.
 	same := before != nil && stackgroup.KeyOf(before) == stackgroup.Key(op.Type, op.PhysicalID) && op.Stage != retry.StageDeleted
 	return creates && op.PhysicalID != "" && !same

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -84,26 +83,23 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 		if needless && !(reverted && op.Status == runlog.OpFailed) {
 			continue
 		}
-		if ok && !runstore.Unchanged(op) && !plan.RoleOf(op.OpID).Old {
+		if ok && !runstore.Unchanged(op) && !op.Role().Old {
 			ended = append(ended, op)
 		}
 	}
 	slices.SortFunc(ended, endedBefore)
 	for _, op := range ended {
-		before, err := DecodeResource(op.Before)
-		if err != nil {
+		if err := runstore.CheckEntries(op); err != nil {
 			return seg, err
 		}
+
+		before := runstore.Resource(op.Before)
 		if before != nil && failing[op.OpID] {
 			unfinished.Mark(before, provider.Unfinished{}) // No rollback returns to it.
 		}
 		switch {
 		case op.Status == runlog.OpSucceeded, op.Unfinished && !reverted, runstore.NestedUnfinished(op): // a nested stack's own journal has its progress
-			done, err := completed(op, before)
-			if err != nil {
-				return seg, err
-			}
-			seg.Operations = append(seg.Operations, done)
+			seg.Operations = append(seg.Operations, completed(op, before))
 		case op.Status == runlog.OpFailed, runstore.NotRepeated(op) && op.Stage == retry.StageDeleted:
 			failed, err := j.failed(ctx, h, op, before)
 			if err != nil {
@@ -120,39 +116,37 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 	return seg, nil
 }
 
-func completed(op runlog.Op, before *state.Resource) (state.CompletedOperation, error) {
+func completed(op runlog.Op, before *state.Resource) state.CompletedOperation {
 	done := state.CompletedOperation{
-		LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type,
+		LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(op.Action), ResourceType: op.Type,
 		PhysicalID: op.PhysicalID, PreviousState: before, Overwritten: op.Overwritten,
-		DeletedFirst: before != nil && (op.Stage == retry.StageDeleted || strings.HasSuffix(op.OpID, plan.FirstSuffix)),
+		DeletedFirst: before != nil && (op.Stage == retry.StageDeleted || op.Role().First),
 	}
-	after, err := DecodeResource(op.After)
+	after := runstore.Resource(op.After)
 	if before == nil && done.ChangeType == state.ChangeUpdate {
 		done.ChangeType = state.ChangeCreate
 	}
 	switch {
-	case err != nil:
-		return done, err
 	case after != nil:
 		done.ProvisionedBy = after.ProvisionedBy
 		done.Properties = after.Properties
 	case before != nil:
 		done.ProvisionedBy = before.ProvisionedBy
 	}
-	return done, nil
+	return done
 }
 
 // failed describes a failed operation. The attempted properties come from the input of its wave. There are none if they could not be
 // resolved, or if an update had no effect.
 func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, before *state.Resource) (state.FailedOperation, error) {
-	failed := state.FailedOperation{LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type}
+	failed := state.FailedOperation{LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(op.Action), ResourceType: op.Type}
 	if before != nil {
 		failed.PreviousState = before
 		failed.Overwritten = op.Overwritten
 		failed.PhysicalID = before.PhysicalID
 		failed.ProvisionedBy = before.ProvisionedBy
 	}
-	if op.Error != nil && op.Error.Code == runstore.CodeUnresolvable || (op.NoEffect || op.OnlyReverts) && op.Action == string(plan.ActionUpdate) {
+	if op.Error != nil && op.Error.Code == runstore.CodeUnresolvable || (op.NoEffect || op.OnlyReverts) && op.Action == plan.ActionUpdate {
 		return failed, nil
 	}
 	input, err := j.Waves.Operation(ctx, h.RunID, op.Wave, op.OpID)

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -87,16 +88,16 @@ func leavesWithGuarded(s ReplayStep, steps []ReplayStep, rec *state.Record) bool
 func ReplaySteps(types schema.Registered, r plan.Replay, rec *state.Record) (steps []ReplayStep) {
 	reverted, _ := statesOf(r)
 	for _, op := range r.Plan.Operations {
-		if IsFollowUp(op.ID) {
+		if op.Role().FollowUp {
 			continue
 		}
-		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
-			return first.ID+plan.OldSuffix == op.ID
+		if op.Role().RemovesReplacement() && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
+			return operation.OldID(first.ID) == op.ID
 		}) {
 			continue // part of the replacement before it
 		}
 		c := diff.Change{LogicalID: op.LogicalID, Type: op.Type, Retain: op.Retain, DeleteFirst: op.DeleteFirst}
-		if plan.RoleOf(op.ID).Old {
+		if op.Role().Old {
 			c.Leftover = op.PhysicalID
 		}
 		undone := r.Undone[op.Undoes]
@@ -145,7 +146,7 @@ func StartingEntries(r plan.Replay, ws *State) func(plan.Operation) *state.Resou
 	reverted, _ := statesOf(r)
 	return func(op plan.Operation) *state.Resource {
 		for _, old := range ws.Cleanup {
-			if plan.RoleOf(op.ID).Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
+			if op.Role().Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
 				return old.Resource
 			}
 		}

@@ -2,7 +2,6 @@ package workingstate
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -15,21 +14,25 @@ import (
 
 // OutcomeOf returns what the planning of a rollback needs to know about an operation's result.
 func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
+	if err := runstore.CheckEntries(op); err != nil {
+		return plan.Outcome{}, err
+	}
+
 	o := plan.Outcome{
 		Succeeded: runstore.TookEffect(op) && !runstore.Unchanged(op) && !op.OnlyReverts,
 		Touched:   runstore.MayHaveUpdated(op) && !op.OnlyReverts,
-		Gone:      op.Status == runlog.OpFailed && !op.Unfinished && op.Action == string(plan.ActionReplace) && op.Stage == retry.StageDeleted,
+		Gone:      op.Status == runlog.OpFailed && !op.Unfinished && op.Action == plan.ActionReplace && op.Stage == retry.StageDeleted,
 	}
-	was, after, err := beforeAndAfter(op)
+	was, after := runstore.Resource(op.Before), runstore.Resource(op.After)
 	o.Entries = [2]*state.Resource{was, after}
-	if op.Action != string(plan.ActionReplace) && !strings.HasSuffix(op.OpID, plan.FirstSuffix) {
-		return o, err
+	if op.Action != plan.ActionReplace && !op.Role().First {
+		return o, nil
 	}
 	o.Stateful = was != nil && diff.Stateful(was)
 	if after != nil {
 		o.UpdateReplacePolicy = after.UpdateReplacePolicy
 	}
-	return o, err
+	return o, nil
 }
 
 // AsExecuted returns the plan with the actions that were actually taken. A possible replacement may have turned out to be an update.
@@ -37,8 +40,8 @@ func AsExecuted(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 	p.Operations = slices.Clone(p.Operations)
 	for i, planned := range p.Operations {
 		if op, ok := ops[planned.ID]; ok && planned.Kind == plan.KindResource && op.Action != "" {
-			p.Operations[i].Action = plan.Action(op.Action)
-			p.Operations[i].DeleteFirst = (planned.DeleteFirst || op.Stage == retry.StageDeleted) && op.Action == string(plan.ActionReplace)
+			p.Operations[i].Action = op.Action
+			p.Operations[i].DeleteFirst = (planned.DeleteFirst || op.Stage == retry.StageDeleted) && op.Action == plan.ActionReplace
 		}
 	}
 	return p

@@ -19,7 +19,7 @@ func TestAReplayShowsItsEffectOnEachResource(t *testing.T) {
 	op := func(id, suffix string, action plan.Action, undoes string) plan.Operation {
 		return plan.Operation{ID: id + suffix, LogicalID: id, Action: action, Undoes: undoes}
 	}
-	const undo, old = plan.UndoSuffix, plan.UndoSuffix + plan.OldSuffix
+	const undo, old = ".undo", ".undo.old"
 	changes := ReplayChanges(nil, plan.Replay{
 		Plan: plan.Plan{Operations: []plan.Operation{
 			op("R", undo, plan.ActionReplace, "r"), op("R", old, plan.ActionDelete, ""), // its second half is not shown

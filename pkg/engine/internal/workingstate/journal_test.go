@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -20,24 +21,47 @@ type object = map[string]any
 
 func TestAJournalEntryNamesItsProvider(t *testing.T) {
 	before := &state.Resource{PhysicalID: "a", ProvisionedBy: "before"}
-	after := []byte(`{"physicalId":"a","resourceType":"AWS::SNS::Topic","properties":{"P":"p"},"provisionedBy":"after"}`)
+	after := runlog.EntryOf(`{"physicalId":"a","resourceType":"AWS::SNS::Topic","properties":{"P":"p"},"provisionedBy":"after"}`)
 	for _, c := range []struct {
 		name       string
 		before     *state.Resource
-		after      []byte
+		after      runlog.Entry
 		by         string
 		properties object
 	}{
 		{"an update", before, after, "after", object{"P": "p"}}, {"a creation", nil, after, "after", object{"P": "p"}},
-		{"a deletion", before, nil, "before", nil}, {"a deletion of what was never made", nil, nil, "", nil},
+		{"a deletion", before, runlog.Entry{}, "before", nil}, {"a deletion of what was never made", nil, runlog.Entry{}, "", nil},
 	} {
-		got, err := completed(runlog.Op{After: c.after}, c.before)
-		if d := cmp.Diff(c.properties, got.Properties); err != nil || got.ProvisionedBy != c.by || d != "" {
-			t.Errorf("%s: got %+v, %v, want the properties %v, provisioned by %q", c.name, got, err, c.properties, c.by)
+		got := completed(runlog.Op{After: c.after}, c.before)
+		if d := cmp.Diff(c.properties, got.Properties); got.ProvisionedBy != c.by || d != "" {
+			t.Errorf("%s: got %+v, want the properties %v, provisioned by %q", c.name, got, c.properties, c.by)
 		}
 	}
-	if _, err := completed(runlog.Op{After: []byte(`"damaged"`)}, before); err == nil {
-		t.Error("a damaged record becomes an entry")
+}
+
+func TestADamagedEntryIsNeitherAppliedNorJournaledNorRolledBack(t *testing.T) {
+	planned := plan.Operation{ID: "A", Kind: plan.KindResource, Action: plan.ActionUpdate, Phase: plan.PhaseForward, LogicalID: "A"}
+	damaged := runlog.EntryOf(`"damaged"`)
+
+	for name, op := range map[string]runlog.Op{"before": {Before: damaged}, "after": {After: damaged}} {
+		op.OpID = planned.ID
+		op.Status = runlog.OpSucceeded
+		ops := map[string]runlog.Op{op.OpID: op}
+
+		work := Work{Ops: ops, ByID: map[string]plan.Operation{planned.ID: planned}, Recent: []runlog.Op{op}}
+		if _, err := new(State).applyAll(work, false); err == nil {
+			t.Errorf("%s: the result was applied", name)
+		}
+
+		of := plan.Plan{Operations: []plan.Operation{planned}}
+		journal := Journal{Clock: clock.Real{}}
+		if _, err := journal.Segment(t.Context(), runlog.Header{}, of, false, ops, state.ReasonInterrupted); err == nil {
+			t.Errorf("%s: the operation was journaled", name)
+		}
+
+		if _, err := OutcomeOf(op); err == nil {
+			t.Errorf("%s: the operation has an outcome to roll back", name)
+		}
 	}
 }
 
@@ -52,12 +76,12 @@ func TestAnEntryOfTheJournalSaysWhatWasAttempted(t *testing.T) {
 		want   object
 		fails  bool
 	}{
-		{"what was sent", inputs(`"properties":{"P":"p"}`), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionUpdate), Error: &runlog.OpError{Kind: provider.KindInvalid}}, object{"P": "p"}, false},
-		{"a creation without properties", inputs(``), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionCreate)}, object{}, false},
-		{"a deletion", inputs(``), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionDelete)}, nil, false},
-		{"what could not be resolved", inputs(`"properties":{"P":"p"}`), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionUpdate), Error: &runlog.OpError{Code: runstore.CodeUnresolvable}}, nil, false},
-		{"what was not among its wave", inputs(``), runlog.Op{OpID: "B", Wave: 2, Action: string(plan.ActionUpdate)}, nil, false},
-		{"what was in no wave", nil, runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionUpdate)}, nil, false},
+		{"what was sent", inputs(`"properties":{"P":"p"}`), runlog.Op{OpID: "A", Wave: 2, Action: plan.ActionUpdate, Error: &runlog.OpError{Kind: provider.KindInvalid}}, object{"P": "p"}, false},
+		{"a creation without properties", inputs(``), runlog.Op{OpID: "A", Wave: 2, Action: plan.ActionCreate}, object{}, false},
+		{"a deletion", inputs(``), runlog.Op{OpID: "A", Wave: 2, Action: plan.ActionDelete}, nil, false},
+		{"what could not be resolved", inputs(`"properties":{"P":"p"}`), runlog.Op{OpID: "A", Wave: 2, Action: plan.ActionUpdate, Error: &runlog.OpError{Code: runstore.CodeUnresolvable}}, nil, false},
+		{"what was not among its wave", inputs(``), runlog.Op{OpID: "B", Wave: 2, Action: plan.ActionUpdate}, nil, false},
+		{"what was in no wave", nil, runlog.Op{OpID: "A", Wave: 2, Action: plan.ActionUpdate}, nil, false},
 		{"what can't be read", map[string][]byte{runstore.WaveKey("r", 2): []byte("damaged")}, runlog.Op{OpID: "A", Wave: 2}, nil, true},
 	} {
 		objects := &memory.Objects{}
@@ -76,12 +100,12 @@ func TestAnEntryOfTheJournalSaysWhatWasAttempted(t *testing.T) {
 
 func TestTheOutcomeOfAnOperationForARollback(t *testing.T) {
 	op := func(status runlog.OpStatus, action plan.Action, stage string) runlog.Op {
-		return runlog.Op{Status: status, Action: string(action), Stage: stage, Error: &runlog.OpError{Kind: provider.KindFailed}}
+		return runlog.Op{Status: status, Action: action, Stage: stage, Error: &runlog.OpError{Kind: provider.KindFailed}}
 	}
 	unchanged := op(runlog.OpSucceeded, plan.ActionUpdate, "")
 	unchanged.Code = codes.Unchanged
 	stateful := op(runlog.OpSucceeded, plan.ActionReplace, "")
-	stateful.Before = []byte(`{"physicalId":"b","resourceType":"AWS::S3::Bucket","properties":{}}`)
+	stateful.Before = runlog.EntryOf(`{"physicalId":"b","resourceType":"AWS::S3::Bucket","properties":{}}`)
 	for _, c := range []struct {
 		name string
 		op   runlog.Op

@@ -82,7 +82,7 @@ func (ws *State) live(r *state.Resource) Live {
 func lastAttempts(ended []runlog.Op) map[string]bool {
 	last := map[string]string{}
 	for _, op := range ended {
-		if !plan.RoleOf(op.OpID).Old {
+		if !op.Role().Old {
 			last[op.LogicalID] = AttemptKey(op)
 		}
 	}

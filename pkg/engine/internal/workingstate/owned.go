@@ -2,6 +2,7 @@ package workingstate
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -99,11 +100,12 @@ func visitUnsaved(ctx context.Context, log runlog.Store, account string, visit f
 
 	for i, h := range open {
 		for _, op := range ops[i] {
-			r, err := DecodeResource(op.After)
-			if err != nil {
-				return err
+			if err := runstore.CheckEntry(op.After); err != nil {
+				return fmt.Errorf("reading the state of %s in run %s: %w", op.LogicalID, h.RunID, err)
 			}
-			if r == nil && op.PhysicalID != "" && !op.Status.Ended() && op.Action != string(plan.ActionDelete) {
+
+			r := runstore.Resource(op.After)
+			if r == nil && op.PhysicalID != "" && !op.Status.Ended() && op.Action != plan.ActionDelete {
 				r = &state.Resource{ResourceType: op.Type, PhysicalID: op.PhysicalID}
 			}
 			if r != nil {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -35,7 +34,7 @@ func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
 	}
 
 	refused := state.RefusedDelete{
-		LogicalID: op.LogicalID, Type: r.ResourceType, PhysicalID: r.PhysicalID, Old: plan.RoleOf(op.OpID).Old,
+		LogicalID: op.LogicalID, Type: r.ResourceType, PhysicalID: r.PhysicalID, Old: op.Role().Old,
 		Exhausted: (inUse && !retry.Due(op)) || ws.DeleteIsExhausted(op.LogicalID, r),
 	}
 	list := ws.refusedDeletes()
@@ -50,7 +49,7 @@ func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
 // rollbackLeavesOld reports whether a rollback has failed for good to delete a resource of the cleanup list. The journal then stays, and
 // `slipway state rm` has to know that the next rollback does not need that resource. A provider skips a delete whose handler has failed.
 func rollbackLeavesOld(op runlog.Op) bool {
-	role := plan.RoleOf(op.OpID)
+	role := op.Role()
 	failed := op.Status == runlog.OpFailed && !retry.Due(op)
 	skipped := op.Status == runlog.OpSkipped && op.Code == ""
 	return role.Old && role.Undo && (failed || skipped)

@@ -83,27 +83,28 @@ func (ws *State) markStale(id string, names []string) {
 }
 
 // noteStale updates Stale with an operation that has ended.
-func (ws *State) noteStale(op runlog.Op, byID map[string]plan.Operation) error {
+func (ws *State) noteStale(op runlog.Op, byID map[string]plan.Operation) {
 	planned := byID[op.OpID]
-	if plan.RoleOf(op.OpID).Old || len(ws.Stale)+len(planned.Readers) == 0 {
-		return nil
+	if op.Role().Old || len(ws.Stale)+len(planned.Readers) == 0 {
+		return
 	}
 	if op.Status == runlog.OpSucceeded {
 		if planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget {
-			return ws.noteRevertedCreate(op, byID[planned.Undoes])
+			ws.noteRevertedCreate(op, byID[planned.Undoes])
+			return
 		}
-		written := !provider.IsCustom(op.Type) || (!runstore.Unchanged(op) && op.Action != string(plan.ActionRecord))
+		written := !provider.IsCustom(op.Type) || (!runstore.Unchanged(op) && op.Action != plan.ActionRecord)
 		if _, stale := ws.Stale[op.LogicalID]; stale && written && (op.Unsent == nil || !op.Unsent.Retry) {
 			delete(ws.Stale, op.LogicalID)
 			ws.CleanupChanged = true
 		}
 	}
 	if len(planned.Readers) == 0 {
-		return nil
+		return
 	}
-	names, err := Recreated(op)
-	if err != nil || len(names) == 0 {
-		return err
+	names := Recreated(op)
+	if len(names) == 0 {
+		return
 	}
 	for id, properties := range planned.Readers {
 		if len(properties) == 0 || resend.Through(ws.Record.Resources[id], properties, names) {
@@ -111,16 +112,15 @@ func (ws *State) noteStale(op runlog.Op, byID map[string]plan.Operation) error {
 			ws.Urgent = ws.Urgent || op.Status == runlog.OpFailed
 		}
 	}
-	return nil
 }
 
 // noteRevertedCreate forgets the names of a resource that a rollback has removed. If it is created again, that marks its readers anew.
-func (ws *State) noteRevertedCreate(op runlog.Op, undone plan.Operation) error {
-	removed, err := DecodeResource(op.Before)
-	if err != nil || ws.Record.Resources[op.LogicalID] != nil {
-		return err
+func (ws *State) noteRevertedCreate(op runlog.Op, undone plan.Operation) {
+	if ws.Record.Resources[op.LogicalID] != nil {
+		return
 	}
-	names := physical.Names(removed)
+
+	names := physical.Names(runstore.Resource(op.Before))
 	for id := range undone.Readers {
 		stale := ws.Stale[id]
 		rest := slices.DeleteFunc(slices.Clone(stale.Names), func(name string) bool { return slices.Contains(names, name) })
@@ -133,24 +133,23 @@ func (ws *State) noteRevertedCreate(op runlog.Op, undone plan.Operation) error {
 			delete(ws.Stale, id)
 		}
 	}
-	return nil
 }
 
 // Recreated returns the names of the resource that an operation has created, if an earlier resource may have had them. For a nested stack,
 // it returns those that its outputs refer to.
-func Recreated(op runlog.Op) ([]string, error) {
-	creates := op.Action == string(plan.ActionCreate) || op.Action == string(plan.ActionReplace)
+func Recreated(op runlog.Op) []string {
+	creates := op.Action == plan.ActionCreate || op.Action == plan.ActionReplace
 	if op.ChildRun != "" || !creates || !runstore.TookEffect(op) || runstore.Unchanged(op) {
-		return op.Recreated, nil
+		return op.Recreated
 	}
-	before, after, err := beforeAndAfter(op)
+	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
 	switch {
-	case err != nil || after == nil:
-		return nil, err
+	case after == nil:
+		return nil
 	case before == nil:
-		return physical.Names(after), nil
+		return physical.Names(after)
 	case op.Stage == retry.StageDeleted || before.PhysicalID == after.PhysicalID:
-		return slices.Concat(physical.Names(before), physical.Names(after)), nil
+		return slices.Concat(physical.Names(before), physical.Names(after))
 	}
-	return nil, nil
+	return nil
 }

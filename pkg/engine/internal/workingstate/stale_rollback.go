@@ -3,11 +3,11 @@ package workingstate
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -18,14 +18,6 @@ import (
 
 // A follow-up is an operation of a rollback that reverts nothing. It writes a resource again, with the properties in its entry, after the
 // rollback has recreated something that it refers to, or has changed an attribute that it reads. It makes no request if neither has happened.
-
-// FollowUpID returns the ID of a resource's follow-up.
-func FollowUpID(logicalID string) string { return logicalID + followUpSuffix }
-
-const followUpSuffix = ".again" + plan.UndoSuffix
-
-// IsFollowUp reports whether an operation is a follow-up.
-func IsFollowUp(opID string) bool { return strings.HasSuffix(opID, followUpSuffix) }
 
 // Reverted is what FollowUps needs to know about the change that a rollback operation reverts.
 type Reverted struct {
@@ -146,7 +138,7 @@ func (f *FollowUps) outcome(id string) (entry *state.Resource, recreated bool) {
 // later follow-ups.
 func (f *FollowUps) addFollowUp(id string, entry *state.Resource) {
 	op := plan.Operation{
-		ID: FollowUpID(id), Kind: plan.KindResource, Action: plan.ActionUpdate, Phase: plan.PhaseRollback,
+		ID: operation.FollowUpID(id), Kind: plan.KindResource, Action: plan.ActionUpdate, Phase: plan.PhaseRollback,
 		LogicalID: id, Type: entry.ResourceType, Speculative: true,
 	}
 	for _, other := range append([]string{id}, entry.Dependencies...) {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -334,24 +334,21 @@ func (ws *State) applyAll(w Work, foreign bool) ([]string, error) {
 	var applied []string
 	for _, op := range ended {
 		again := ws.Results.has(op)
-		if again && !last[AttemptKey(op)] && !plan.RoleOf(op.OpID).Old {
+		if again && !last[AttemptKey(op)] && !op.Role().Old {
 			continue
 		}
-		if err := ws.Assets.note(op); err != nil {
+		if err := runstore.CheckEntries(op); err != nil {
 			return nil, err
 		}
-		if err := ws.noteForPreview(op, w.ByID[op.OpID]); err != nil {
-			return nil, err
-		}
-		if err := ws.applyResult(op, w.ByID[op.OpID], w.Ops, again, foreign); err != nil {
-			return nil, err
-		}
+
+		ws.Assets.note(op)
+		ws.noteForPreview(op, w.ByID[op.OpID])
+		ws.applyResult(op, w.ByID[op.OpID], w.Ops, again, foreign)
 		if again {
 			continue
 		}
-		if err := ws.noteStale(op, w.ByID); err != nil {
-			return nil, err
-		}
+
+		ws.noteStale(op, w.ByID)
 		applied = append(applied, AttemptKey(op))
 	}
 	return applied, nil

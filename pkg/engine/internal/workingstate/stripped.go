@@ -20,7 +20,7 @@ import (
 // noteStripped unsettles the lists of a resource whose delete has failed, so that a deploy that wants it again compares them with AWS.
 // It is idempotent. deleted may be nil.
 func (ws *State) noteStripped(op runlog.Op, deleted *state.Resource) {
-	if op.Action != string(plan.ActionDelete) || op.NoEffect || deleted == nil {
+	if op.Action != plan.ActionDelete || op.NoEffect || deleted == nil {
 		return
 	}
 

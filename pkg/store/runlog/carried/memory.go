@@ -1,7 +1,6 @@
 package carried
 
 import (
-	"bytes"
 	"cmp"
 	"maps"
 	"slices"
@@ -173,13 +172,19 @@ func (m *Memory) runsUnder(root string, now time.Time) (list []runlog.Header, ok
 	return list, true
 }
 
+// undecoded returns an operation that shares only the text of its entries with op. The cache lasts as long as the process, and must not
+// keep what a reader decodes, which is several times larger.
+func undecoded(op runlog.Op) runlog.Op {
+	op.Before = runlog.EntryOf(op.Before.String())
+	op.After = runlog.EntryOf(op.After.String())
+	return op
+}
+
 func (m *Memory) put(runID string, op runlog.Op) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r := m.runs[runID]; r != nil && r.ops != nil && op.Version > r.ops[op.OpID].Version {
-		// Copy the two byte slices, so that the cache doesn't keep the unused capacity of the JSON encoder's buffers alive.
-		op.Before, op.After = bytes.Clone(op.Before), bytes.Clone(op.After)
-		r.ops[op.OpID] = op
+		r.ops[op.OpID] = undecoded(op)
 	}
 }
 
@@ -191,7 +196,7 @@ func (m *Memory) op(runID, opID string) (op runlog.Op, there, ok bool) {
 		return op, false, false
 	}
 	op, there = r.ops[opID]
-	return op, there, true
+	return undecoded(op), there, true
 }
 
 func (m *Memory) ops(runID string) ([]runlog.Op, bool) {
@@ -201,7 +206,12 @@ func (m *Memory) ops(runID string) ([]runlog.Op, bool) {
 	if r == nil || r.ops == nil || r.foreign || len(r.pendingWrites) > 0 {
 		return nil, false
 	}
-	return slices.SortedFunc(maps.Values(r.ops), func(a, b runlog.Op) int { return strings.Compare(a.OpID, b.OpID) }), true
+
+	list := slices.SortedFunc(maps.Values(r.ops), func(a, b runlog.Op) int { return strings.Compare(a.OpID, b.OpID) })
+	for i, op := range list {
+		list[i] = undecoded(op)
+	}
+	return list, true
 }
 
 func (m *Memory) opsByID(runID string, ids []string) (list []runlog.Op, ok bool) {
@@ -227,7 +237,7 @@ func (m *Memory) setOps(v readToken, ops []runlog.Op) {
 	}
 	v.run.ops = make(map[string]runlog.Op, len(ops))
 	for _, op := range ops {
-		v.run.ops[op.OpID] = op
+		v.run.ops[op.OpID] = undecoded(op)
 	}
 }
 

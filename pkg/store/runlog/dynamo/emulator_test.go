@@ -86,14 +86,14 @@ func TestDocumentsThatAreTooLargeForAnItemGoToTheObjectStore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	op, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1, After: after})
+	op, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1, After: runlog.EntryOf(string(after))})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1, After: after}); err == nil {
+	if _, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1, After: runlog.EntryOf(string(after))}); err == nil {
 		t.Fatal("a second record was accepted")
 	}
-	if got, err := s.Op(t.Context(), "r", "A"); err != nil || string(got.After) != string(op.After) {
+	if got, err := s.Op(t.Context(), "r", "A"); err != nil || got.After.String() != op.After.String() {
 		t.Fatalf("the operation came back with %v", err)
 	}
 	if err := s.Append(t.Context(), runlog.Event{RunID: "r", ID: "1", Message: large}, runlog.Event{RunID: "r", ID: "2", Message: large}); err != nil {

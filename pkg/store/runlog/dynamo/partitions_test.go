@@ -1,7 +1,6 @@
 package dynamo_test
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +14,7 @@ import (
 func TestOperationsAreInPartitionsThatFollowersCannotRead(t *testing.T) {
 	s, w, _ := newScriptedStore(t, response{body: `{}`}, response{body: `{}`}, response{body: `{"Items":[]}`}, response{body: `{"Item":{"pk":{"S":"run#r"},"status":{"S":"CLOSED"}}}`},
 		response{body: `{"Items":[]}`}, response{body: `{"Items":[]}`})
-	op := runlog.Op{OpID: "A", Epoch: 1, Before: json.RawMessage(`{"properties":{"Name":"told-to-nobody"}}`)}
+	op := runlog.Op{OpID: "A", Epoch: 1, Before: runlog.EntryOf(`{"properties":{"Name":"told-to-nobody"}}`)}
 	if _, err := s.PutOp(t.Context(), "r", runlog.StatusOpen, op); err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -62,7 +63,7 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	submit := d.submit
 	// An operation has a lease holder once a process is about to start it. Store its record now and not in the background, so that recovery
 	// finds it after a crash. Assets are exempt: publishing is idempotent, so recovery need not know that it began.
-	if op.Lease.Holder != "" && op.Kind != runlog.AssetOperation {
+	if op.Lease.Holder != "" && op.Kind != operation.KindAsset {
 		submit = d.submitAndFlush
 	}
 	return submit(ctx, arrive, func(doc *runDocument) (bool, error) {

@@ -60,8 +60,8 @@ func opRoundTrip(t *testing.T, s runlog.Store) {
 		t.Fatalf("Ops = %v, %v", ops, err)
 	}
 	for _, g := range []runlog.Op{got, ops[0]} {
-		same(t, "before", g.Before, want.Before)
-		same(t, "after", g.After, want.After)
+		same(t, "before", []byte(g.Before.String()), []byte(want.Before.String()))
+		same(t, "after", []byte(g.After.String()), []byte(want.After.String()))
 		same(t, "handle", g.Handle.Data, want.Handle.Data)
 		g.Before = put.Before
 		g.After = put.After

@@ -281,7 +281,7 @@ func fullOp() runlog.Op {
 		OpID: "Queue.old", Kind: "resource", Action: "delete", LogicalID: "Queue", Type: "AWS::SQS::Queue", Attempt: 2,
 		Token: "token-1", Epoch: 1, Wave: 4, Status: runlog.OpRunning,
 		Lease:  runlog.Lease{Holder: "h", Until: at(30)},
-		Before: json.RawMessage(`{"physicalId":"p","n":1.50,"s":"<&>"}`), After: json.RawMessage(`{"a":[1,null]}`),
+		Before: runlog.EntryOf(`{"physicalId":"p","n":1.50,"s":"<&>"}`), After: runlog.EntryOf(`{"a":[1,null]}`),
 		PhysicalID: "https://sqs/é", Handle: &provider.Handle{Version: 1, Provider: "cc", Data: json.RawMessage(`{"t":"x"}`)},
 		NotBefore: at(10), Error: &runlog.OpError{Kind: provider.KindThrottled, Code: "C", Message: "m", RequestID: "q"},
 		Young: true, Reason: "why", Code: "c", ChildRun: "r9", StartedAt: at(1), FinishedAt: at(2), Folded: true,

@@ -1,7 +1,6 @@
 package sqlitelog_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -73,7 +72,7 @@ func deploy(tb testing.TB, s runlog.Store, runID string, concurrency int) {
 	if _, err := s.CreateRun(ctx, runlog.Header{RunID: runID, Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()}); err != nil {
 		tb.Fatal(err)
 	}
-	record := json.RawMessage(`{"properties":"` + strings.Repeat("x", 2000) + `"}`)
+	record := runlog.EntryOf(`{"properties":"` + strings.Repeat("x", 2000) + `"}`)
 	var wg sync.WaitGroup
 	capacity := make(chan struct{}, concurrency)
 	for i := range 200 {
