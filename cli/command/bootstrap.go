@@ -3,10 +3,8 @@
 package command
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"strconv"
+	"fmt"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -14,21 +12,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
-	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
-	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
-	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
-	"github.com/slipway-cdk/slipway/pkg/mode/plane"
-	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
-	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/setup/installer"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
-	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -137,6 +124,37 @@ roles first.`,
 	return cmd
 }
 
+// addReaderFlags adds the flags with which bootstrap and onboard configure the read-only role.
+func addReaderFlags(fs *pflag.FlagSet, r *onboarding.ReadOnly) {
+	fs.StringArrayVar(&r.Readers, "reader", nil, "also let the role or user with this `ARN` assume the read-only role, for lookups; none removes all; may be repeated")
+	fs.StringArrayVar(&r.LogPrefixes, "log-prefix", nil, "also let the read-only role read the log groups with this `prefix`; none removes all; may be repeated")
+}
+
+var environmentArgument = lazy.Regexp(`^(?:aws://)?(\d{12})/([A-Za-z0-9-]+)$`)
+
+// applyEnvironmentArgument reads the argument of bootstrap as --account and --region. The account must then be that of the credentials.
+func applyEnvironmentArgument(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	m := environmentArgument().FindStringSubmatch(args[0])
+	if m == nil || len(args) > 1 {
+		return usage(fmt.Sprintf("slipway bootstrap takes one aws://ACCOUNT/REGION, but got %q", strings.Join(args, " ")),
+			"Run it once for each account and region.")
+	}
+
+	for i, name := range []string{"account", "region"} {
+		value := m[i+1]
+		if given := cmd.Flag(name); given.Changed && !strings.EqualFold(given.Value.String(), value) {
+			return usage("--"+name+" differs from "+args[0], "Leave out one of them.")
+		}
+		if err := cmd.Flags().Set(name, value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
 	if err := f.check(inv); err != nil {
 		return err
@@ -162,62 +180,28 @@ func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 	return nil
 }
 
-// installation holds the inputs of the bootstrap command, and the information that the command has read from the account.
-type installation struct {
-	streams         *views.Streams
-	clock           clock.Clock
-	f               *bootstrapFlags
-	asm             *assembly.Assembly
-	account, region string
-	name            string // the control plane's name
-	bucket          statebucket.Found
-	newBucket       bool   // true if the state bucket did not exist when the command began
-	prefix          string // the value of --state-prefix
-	parameters      map[string]string
-	installed       bootstrap.Installed  // the release and permissions boundary of the control plane when the command began
-	before          descriptor.Installed // the control plane's stack as it was when the command began
-	standby         *descriptor.Standby  // the control plane given by --standby
-	// checkRolePolicies checks the execution role's policies for missing permissions. It is nil in the sandbox. The caller stores the
-	// results in the role field below.
-	checkRolePolicies func(ctx context.Context) []finding.Check
-	role              []finding.Check
+// options returns the options of the installer for the checked flags.
+func (f *bootstrapFlags) options(g GlobalFlags) installer.Options {
+	return installer.Options{
+		Plane: g.Plane, Release: releaseName(), Parameters: f.parameters, Tags: f.tags,
+		StorageOnly: f.BucketOnly, Assets: f.Assets, Destroy: f.Destroy, DryRun: f.change.DryRun, AllowDowngrade: f.AllowDowngrade,
+		Policies: f.Policies, NoRole: f.NoRole, Boundary: f.Boundary, Standby: f.Standby, ReadOnly: f.ReadOnly,
+	}
 }
 
-// newInstallation takes the control plane's name and parameters from the checked flags.
-func newInstallation(inv *invocation, f *bootstrapFlags) *installation {
-	in := &installation{streams: inv.Streams, clock: inv.Clock, f: f, parameters: f.parameters}
-	in.plane(*inv.global)
-	return in
-}
-
-// bootstrapLocal deploys the control plane's stack to the sandbox, which needs no buckets to be created first.
+// bootstrapLocal deploys the control plane's stack to the sandbox.
 func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (err error) {
-	in := newInstallation(inv, f)
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer b.close(&err)
-	if in.account, in.region, err = b.plane.Identity(ctx); err != nil {
-		return err
-	}
-	in.bucket = statebucket.Found{Name: statebucket.DefaultName(in.account), Region: in.region, Owner: in.account}
-	if err := in.readBefore(ctx, b.plane.States()); err != nil {
-		return err
-	}
-	if err := in.keepNoRole(ctx, b.plane.States()); err != nil {
-		return err
-	}
-	if err := in.choosePolicies(ctx, b.plane.States()); err != nil {
-		return err
-	}
-	if err := in.findCheckedAssembly(ctx, inv, b.plane.States()); err != nil {
-		return err
-	}
-	return in.install(ctx, b)
+
+	host := bootstrapHost{inv: inv, f: f}
+	return installer.ApplyInSandbox(ctx, host, inv.Clock, f.options(*inv.global), b.plane, host.runner(b))
 }
 
-// bootstrapAWS creates the buckets and deploys the control plane to AWS.
+// bootstrapAWS sets up what the flags ask for in the account of the credentials.
 func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
 	cfg, err := awsConfig(ctx, *inv.global)
 	if err != nil {
@@ -227,116 +211,47 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 	if err != nil {
 		return err
 	}
-
-	if f.unattended {
-		if needed, err := chooseUnattended(ctx, inv, f, cfg, account); err != nil || !needed {
-			return err
-		}
+	target, err := setUpTarget(inv, cfg, account)
+	if err != nil {
+		return err
 	}
-	return bootstrapAccount(ctx, inv, f, cfg, account)
+
+	host := bootstrapHost{inv: inv, f: f}
+	if f.unattended {
+		return installer.PrepareUnattended(ctx, host, target, f.options(*inv.global))
+	}
+	in, err := installer.Prepare(ctx, host, target, f.options(*inv.global))
+	switch {
+	case err != nil || f.BucketOnly:
+		return err
+	case in.HasStateBucket():
+		return applyInstallation(ctx, host, in)
+	case f.change.JSON:
+		return views.WriteJSON(inv.Streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.RoleChecks()})
+	}
+	return nil
 }
 
-// bootstrapAccount sets up what the flags ask for in the account of the credentials.
-func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (err error) {
+// setUpTarget describes an account to the installer, with the state bucket and the asset storage that the flags and cdk.json choose.
+func setUpTarget(inv *invocation, cfg aws.Config, account string) (installer.Target, error) {
+	choice, err := StateBucketChoice(*inv.global)
+	if err != nil {
+		return installer.Target{}, err
+	}
+	appContext, err := projectContext()
+	if err != nil {
+		return installer.Target{}, err
+	}
+	return installer.Target{Config: cfg, Clock: inv.Clock, Account: account, StateBucket: choice, CDKStorage: usesCDKStorage(*inv.global, appContext)}, nil
+}
+
+// applyInstallation deploys or removes the stacks of a prepared installation with --direct.
+func applyInstallation(ctx context.Context, host bootstrapHost, in *installer.Installation) (err error) {
+	inv := host.inv
 	g := *inv.global
-	in := newInstallation(inv, f)
-	in.account = account
-	in.region = cfg.Region
-	choice, err := StateBucketChoice(g)
-	if err != nil {
-		return err
-	}
-	in.bucket, err = statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
-	absent := errors.Is(err, statebucket.ErrNone)
-	switch {
-	case absent:
-		in.bucket = statebucket.Found{Name: cmp.Or(choice.Bucket, statebucket.DefaultName(account)), Region: cfg.Region, Owner: account}
-	case err != nil:
-		return cmp.Or(storage.DeniedByOrganization(ctx, s3store.NewClient(cfg, ""), cmp.Or(choice.Bucket, statebucket.DefaultName(account))), err)
-	}
-	inv.Streams.Diagnostics(in.bucket.Warnings)
-	if f.Destroy && absent {
-		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket").WithCode("state_bucket_missing")
-	}
-	if (f.BucketOnly || absent) && !f.unattended {
-		switch served, err := executionrole.ServedBy(ctx, cfg, g.Plane); {
-		case served != nil:
-			inv.Streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
-		case err != nil && absent:
-			inv.Streams.Diagnostics(diag.Diagnostics{executionrole.Unchecked(account, err)})
-		}
-	}
-	in.newBucket = absent
-	in.prefix = choice.Prefix
-	objects := &s3store.Store{Client: s3store.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.Clock}
-	if !f.BucketOnly {
-		var states *state.Store
-		if !absent {
-			states = &state.Store{Objects: objects, Prefix: in.prefix}
-		}
-		if err := in.readBefore(ctx, states); err != nil {
-			return err
-		}
-		if err := in.checkOpenRuns(ctx, cfg); err != nil {
-			return err
-		}
-		if err := in.keepNoRole(ctx, states); err != nil {
-			return err
-		}
-		if err := in.choosePolicies(ctx, states); err != nil {
-			return err
-		}
-		if err := in.findStandby(ctx, cfg); err != nil {
-			return err
-		}
-		if err := in.findCheckedAssembly(ctx, inv, states); err != nil {
-			return err
-		}
-	}
-	if !f.Destroy && !f.BucketOnly && !absent {
-		if err := in.checkStoredPolicies(ctx, objects); err != nil {
-			return err
-		}
-	}
-	readOnly, err := in.planReadOnlyRole(ctx, cfg)
-	if err != nil {
-		return err
-	}
-	if !f.Destroy {
-		if !f.BucketOnly {
-			in.checkRolePolicies = func(ctx context.Context) []finding.Check {
-				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
-			}
-			in.warnOfMissingPermissions(ctx)
-			if err := in.fitConcurrency(ctx, cfg); err != nil {
-				return err
-			}
-		}
-		if err := in.preview(ctx, cfg, objects); err != nil {
-			return err
-		}
-		if err := in.prepareStateBucket(ctx, cfg); err != nil {
-			return err
-		}
-		if err := in.prepareStorage(ctx, cfg, objects); err != nil {
-			return err
-		}
-		in.registerBucket(ctx, cfg, objects)
-		if err := in.prepareResponseBucket(ctx, cfg); err != nil {
-			return err
-		}
-		if f.BucketOnly {
-			return nil
-		}
-		if f.change.DryRun && absent {
-			if !f.change.JSON {
-				return nil
-			}
-			return views.WriteJSON(inv.Streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.role})
-		}
-	}
 	g.Direct = true
-	g.StateBucket = in.bucket.Name
+	g.StateBucket = in.StateBucket()
+
 	// The bootstrap deploys directly, so the control plane has no record of this run. Slipway's messages suggest follow-up commands, and
 	// those need --direct too in order to find the run.
 	inv.mode = inv.mode.With("direct", " --direct")
@@ -345,208 +260,6 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 		return err
 	}
 	defer b.close(&err)
-	states := b.plane.States()
-	if f.Destroy {
-		if err := in.checkRemovable(ctx, cfg, b.plane.States()); err != nil {
-			return err
-		}
-		in.warnOfUnfinishedWork(ctx, cfg, b.plane, in.name)
-	} else if err := in.uploadCode(ctx, cfg); err != nil {
-		return err
-	}
-	if err := in.install(ctx, b); err != nil || f.change.DryRun {
-		in.writePolicyAfterFailure(ctx, states)
-		return err
-	}
-	if f.Destroy {
-		if err := in.applyReadOnlyRole(ctx, readOnly); err != nil {
-			return err
-		}
-		return in.removeCode(ctx, cfg, states)
-	}
-	if err := in.writeAdmissionPolicy(ctx, states); err != nil {
-		return err
-	}
-	if err := in.verifyCode(ctx, cfg, states); err != nil {
-		return err
-	}
-	return in.applyReadOnlyRole(ctx, readOnly)
-}
 
-// prepareStateBucket creates the state bucket, or adds the settings that it lacks.
-func (in *installation) prepareStateBucket(ctx context.Context, cfg aws.Config) error {
-	bucket := storage.StateBucket(in.bucket.Name, in.bucket.Region, in.account, in.prefix)
-	if days, err := strconv.ParseInt(in.parameter("JournalDays"), 10, 32); err == nil && days >= 0 {
-		bucket.RunDays = cmp.Or(int32(days), storage.Forever)
-	}
-	err := in.prepareBucket(ctx, cfg, bucket)
-	if err == nil && in.newBucket && !in.f.change.DryRun {
-		in.streams.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
-	}
-	return err
-}
-
-// install deploys or removes the stacks of a control plane.
-func (in *installation) install(ctx context.Context, b *backend) error {
-	plane := b.plane
-	own := in.asm.Stacks[0]
-	// Set this here, because the control plane's cloud assembly from an earlier release does not enable termination protection.
-	own.TerminationProtection = true
-	stacks := []*assembly.Stack{own}
-	values := map[string]map[string]string{own.ID: in.parameters}
-	in.parameters["StateBucketName"] = in.bucket.Name
-	if in.bucket.Region != in.region {
-		in.parameters["StateBucketRegion"] = in.bucket.Region
-	}
-	if !in.f.NoRole {
-		role, err := in.roleStack(ctx, plane)
-		if err != nil {
-			return err
-		}
-		if role != nil {
-			stacks = append(stacks, role)
-		}
-	}
-	c := &change{backend: b, desired: desired{asm: in.asm, stacks: stacks}, flags: in.f.change}
-	c.options.Concurrency = defaultConcurrency
-	if in.f.Destroy {
-		if err := bootstrap.Remember(ctx, plane.States(), own.Name, in.region, in.clock.Now()); err != nil {
-			return err
-		}
-		c.command = runlog.CommandDestroy
-		c.options.RemoveProtection = true
-		err := c.run(ctx)
-		if err != nil || in.f.change.DryRun {
-			return err
-		}
-		retained, err := bootstrap.Retained(ctx, plane.States(), own.Name, in.region)
-		for _, o := range retained {
-			in.streams.Notice("%s remains: %s %s", o.LogicalID, o.Resource.ResourceType, o.Resource.PhysicalID)
-		}
-		return err
-	}
-	if err := bootstrap.Recall(ctx, plane.States(), own.Name, in.region); err != nil {
-		return err
-	}
-	c.options.Tags = in.tags()
-	c.options.AllowChange = in.f.AllowChange
-	c.command = runlog.CommandDeploy
-	c.parameters = values
-	c.role = in.role
-	return c.run(ctx)
-}
-
-// warnOfMissingPermissions warns about permissions that the execution role's policies lack, before the role is created.
-func (in *installation) warnOfMissingPermissions(ctx context.Context) {
-	if in.checkRolePolicies == nil || in.f.NoRole || in.f.Destroy {
-		return
-	}
-	in.role = in.checkRolePolicies(ctx)
-	in.streams.Diagnostics(roleWarnings(in.role))
-}
-
-// roleWarnings returns a warning for each execution role check that did not pass.
-func roleWarnings(checks []finding.Check) diag.Diagnostics {
-	var warnings diag.Diagnostics
-	for _, c := range checks {
-		if c.Verdict != finding.OK {
-			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: "permission_missing", Summary: "the execution role may lack permissions", Detail: c.Detail,
-				Next: c.Next,
-			})
-		}
-	}
-	return warnings
-}
-
-// keepNoRole applies --no-execution-role to a control plane that is installed without such a role, unless a flag asks for one.
-func (in *installation) keepNoRole(ctx context.Context, states *state.Store) error {
-	asksForRole := len(in.f.Policies) > 0 || in.f.Standby != ""
-	if in.f.NoRole || in.f.Destroy || asksForRole || len(in.before.Resources) == 0 {
-		return nil
-	}
-
-	hasRole, err := in.hasRoleStack(ctx, states)
-	if err != nil || hasRole {
-		return err
-	}
-	in.f.NoRole = true
-	in.streams.Notice("The control plane stays without an execution role in account %s. --execution-policy would create one.", in.account)
-	return nil
-}
-
-// choosePolicies asks for the policies of a new execution role, before anything is built or created. states is nil if there is no state
-// bucket yet. A dry run then ends before it plans the role.
-func (in *installation) choosePolicies(ctx context.Context, states *state.Store) (err error) {
-	endsEarly := states == nil && in.f.change.DryRun
-	if in.f.NoRole || in.f.Destroy || len(in.f.Policies) > 0 || endsEarly {
-		return nil
-	}
-
-	if states != nil {
-		if hasRole, err := in.hasRoleStack(ctx, states); err != nil || hasRole {
-			return err
-		}
-	}
-	in.f.Policies, err = in.askPolicies(ctx)
-	return err
-}
-
-// hasRoleStack reports whether the execution role's stack has a state.
-func (in *installation) hasRoleStack(ctx context.Context, states *state.Store) (bool, error) {
-	refs, err := states.List(ctx)
-	for _, r := range refs {
-		if r.Stack == bootstrap.RoleStackName(in.name) && r.Region == in.region {
-			return true, nil
-		}
-	}
-	return false, err
-}
-
-// roleStack returns the execution role's stack. With --destroy, it returns nil if that stack is not deployed.
-func (in *installation) roleStack(ctx context.Context, plane plane.Plane) (*assembly.Stack, error) {
-	recorded, err := in.hasRoleStack(ctx, plane.States())
-	if err != nil {
-		return nil, err
-	}
-	if in.f.Destroy && !recorded {
-		return nil, nil
-	}
-	standby, err := in.chooseStandby(ctx, plane.States())
-	if err != nil {
-		return nil, err
-	}
-	return bootstrap.ExecutionRole{
-		Installation: bootstrap.Installation{Plane: in.name, Account: in.account, Region: in.region, StateBucket: in.bucket.Name},
-		Policies:     in.f.Policies, Boundary: in.parameter(bootstrap.BoundaryParameter), Path: in.parameter(rolePathParameter), Standby: standby,
-	}.Stack(in.asm.Stacks[0].Name)
-}
-
-// plane sets the name of the control plane. The name comes from the NamePrefix parameter, or else from --plane.
-func (in *installation) plane(g GlobalFlags) {
-	if in.parameters["NamePrefix"] == "" {
-		in.parameters["NamePrefix"] = g.Plane
-	}
-	in.name = in.parameters["NamePrefix"]
-}
-
-// askPolicies asks for the policies of a new execution role.
-func (in *installation) askPolicies(ctx context.Context) ([]string, error) {
-	needed := diag.Diagnostics{{
-		Severity: diag.Error, Code: "execution_policies_needed", Summary: "the policies of the execution role are needed",
-		Detail: "the control plane deploys stacks under this role, and there is no default for its permissions",
-		Next:   "Name them with --execution-policy ARN, which may be repeated, or pass --no-execution-role.",
-	}}
-	if !in.streams.InTerminal {
-		return nil, needed
-	}
-	line, err := in.streams.AskText(ctx, "ARNs of the IAM policies for the execution role:")
-	if err != nil {
-		return nil, err
-	}
-	policies := strings.FieldsFunc(line, func(r rune) bool { return r == ',' || r == ' ' })
-	if len(policies) == 0 {
-		return nil, needed
-	}
-	return policies, bootstrap.CheckPolicies(policies)
+	return in.Apply(ctx, b.plane, host.runner(b))
 }

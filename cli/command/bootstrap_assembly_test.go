@@ -7,7 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func TestABuildFromSourceKeepsTheInstalledArchitecture(t *testing.T) {
@@ -24,12 +23,10 @@ func TestABuildFromSourceKeepsTheInstalledArchitecture(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var errs bytes.Buffer
-			in := installation{streams: &views.Streams{Err: views.Stream{Writer: &errs}}, f: &bootstrapFlags{}}
-			in.before.Resources = map[string]*state.Resource{"Key": {}}
-			if c.installed != "" {
-				in.before.Resources["Planner"] = &state.Resource{Properties: map[string]any{"Architectures": []any{c.installed}}}
-			}
-			if got, err := in.architectureToBuild(c.goos, c.goarch); got != c.want || err != nil {
+			env := &Environment{Streams: &views.Streams{Err: views.Stream{Writer: &errs}}}
+			host := bootstrapHost{inv: newInvocation(env), f: &bootstrapFlags{}}
+
+			if got, err := host.architectureToBuild(c.installed, c.goos, c.goarch); got != c.want || err != nil {
 				t.Errorf("the architecture is %q, %v; want %q", got, err, c.want)
 			}
 			if strings.Contains(errs.String(), "x86-64") != c.saysSo {

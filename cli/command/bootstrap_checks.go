@@ -4,19 +4,16 @@ package command
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/template"
+	"github.com/slipway-cdk/slipway/pkg/setup/installer"
+	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 )
 
-// This file checks the flags of bootstrap before the command creates anything. A check also precedes the build of the control plane, which
-// takes minutes, unless it needs the template.
+// This file checks the flags of bootstrap before the command creates anything, and before the build of the control plane, which takes minutes.
 
 // check validates what needs neither AWS nor the control plane's template. It also parses the tags and the parameters.
 func (f *bootstrapFlags) check(inv *invocation) error {
@@ -103,42 +100,49 @@ func (f *bootstrapFlags) parseParameters() error {
 	return f.applyGuardrails()
 }
 
-// findCheckedAssembly calls findAssembly, unless the control plane's name is taken. It then checks the flags against the assembly. states is
-// nil if there is no state bucket yet.
-func (in *installation) findCheckedAssembly(ctx context.Context, inv *invocation, states *state.Store) (err error) {
-	if in.f.Destroy {
-		return in.findAssembly(ctx, inv)
-	}
-
-	if states != nil {
-		if err := bootstrap.CheckRegion(ctx, states, in.name, in.region); err != nil {
-			return err
+// applyGuardrails turns --role-path and --permissions-boundary into parameters.
+func (f *bootstrapFlags) applyGuardrails() error {
+	for name, value := range map[string]string{installer.RolePathParameter: f.RolePath, bootstrap.BoundaryParameter: f.Boundary} {
+		_, twice := f.parameters[name]
+		switch {
+		case value == "":
+		case twice:
+			return usage("the parameter "+name+" is also set by a flag", "Leave out --parameter "+name+".")
+		case value == onboarding.None:
+			f.parameters[name] = ""
+		default:
+			f.parameters[name] = value
 		}
-		if in.installed, err = bootstrap.ReadInstalled(ctx, states, in.name, in.region); err != nil {
-			return err
-		}
 	}
-	if err := in.findAssembly(ctx, inv); err != nil {
-		return err
-	}
-
-	if err := in.checkParameters(); err != nil {
-		return err
-	}
-	return in.checkDowngrade()
+	return nil
 }
 
-// checkParameters refuses a parameter that the template lacks, and a value that it does not allow.
-func (in *installation) checkParameters() error {
-	t, err := template.Parse(in.asm.Stacks[0].Template)
-	if err != nil {
-		return err
+// checkGuardrails validates the flags that make the control plane comply with an organization's rules, such as --role-path. It also parses
+// the tags. plane is the name of the control plane.
+func (f *bootstrapFlags) checkGuardrails(plane string) (err error) {
+	if f.NoRole && f.Standby != "" {
+		return usage("--standby changes the execution role, so it can't be combined with --no-execution-role", "")
+	}
+	if f.Standby != "" && f.Standby != onboarding.None {
+		name, region, _ := strings.Cut(f.Standby, "@")
+		if name == "" || name == plane || !regionName.MatchString(region) {
+			return usage("--standby takes the NAME@REGION of another control plane", "For example, pass --standby standby@us-west-2.")
+		}
 	}
 
-	// The other parameters get their values later, from the account or from the installed stack.
-	_, found := t.BindParameters(in.parameters, nil)
-	return slices.DeleteFunc(found, func(d diag.Diagnostic) bool {
-		_, given := in.parameters[strings.TrimPrefix(d.Path, "Parameters.")]
-		return !given
-	}).Err()
+	if f.tags, err = parseTags(f.Tags); err != nil {
+		return err
+	}
+	return cmp.Or(diff.CheckStackTags(f.tags).Err(), onboarding.CheckGuardrails(f.RolePath, f.Boundary))
+}
+
+// checkReaders validates the flags of the read-only role.
+func (f *bootstrapFlags) checkReaders(g GlobalFlags) error {
+	switch {
+	case !f.ReadOnly.Requested():
+		return nil
+	case f.Destroy || g.Local:
+		return usage("--reader and --log-prefix can't be combined with --destroy or --local", "")
+	}
+	return f.ReadOnly.Check()
 }

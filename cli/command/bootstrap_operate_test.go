@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"io"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 )
 
 // operator runs commands as the administrator of a simulated AWS.
@@ -157,38 +153,4 @@ func TestALostTableIsRecreated(t *testing.T) {
 	table := o.resource("SlipwayControlPlane", "Table").PhysicalID
 	o.run(ExitDone, "sandbox show AWS::DynamoDB::Table "+table)
 	o.run(ExitDone, "sandbox show AWS::SSM::Parameter /slipway/control-plane", table+" 77")
-}
-
-func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
-	o := operator{T: t}
-	for _, c := range []struct {
-		name, dir, given string
-		status           int
-		want, says       string
-	}{
-		{"a new account", o.release("0.3.0"), "", http.StatusOK, "10", "concurrency in eu-west-1 is 10"},
-		{"a value of the user's", o.release("0.3.0"), "7", http.StatusOK, "7", ""},
-		{"no permission", o.release("0.3.0"), "", http.StatusForbidden, "", "Allow lambda:GetAccountSettings"},
-		{"a template without the parameter", planeAssembly(t), "", http.StatusOK, "", ""},
-	} {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.WriteHeader(c.status)
-			_, _ = io.WriteString(w, `{"AccountLimit": {"ConcurrentExecutions": 50, "UnreservedConcurrentExecutions": 10}}`)
-		}))
-		env, _, errs := environmentAt(t, server)
-		inv := newInvocation(env)
-		in := newInstallation(inv, &bootstrapFlags{Assembly: c.dir, parameters: map[string]string{}})
-		cfg, unread := awsConfig(t.Context(), GlobalFlags{})
-		if err := errors.Join(unread, in.findAssembly(t.Context(), inv)); err != nil {
-			t.Fatal(err)
-		}
-		in.region = cfg.Region
-		if c.given != "" {
-			in.parameters[bootstrap.ConcurrencyParameter] = c.given
-		}
-		if err := in.fitConcurrency(t.Context(), cfg); err != nil || in.parameters[bootstrap.ConcurrencyParameter] != c.want || !strings.Contains(errs.String(), c.says) {
-			t.Errorf("%s: got parameters %v and error %v, want concurrency %q and the message %q:\n%s", c.name, in.parameters, err, c.want, c.says, errs)
-		}
-		server.Close()
-	}
 }

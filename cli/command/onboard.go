@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/installer"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
@@ -228,7 +229,7 @@ func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onb
 		doc.ExecutionRole = doctor.ProposedRole(ctx, cfg, doctor.Proposal{
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
-		inv.Streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
+		inv.Streams.Diagnostics(append(installer.RoleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
 		// doc.Rule is the rule for the admission policy that lets deploys use this role. It contains the role's external ID. A dry run that
 		// would create or change the role omits the rule, because the real run may generate a different ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
@@ -244,7 +245,7 @@ func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onb
 				return err
 			}
 		}
-		if err := applyOnboarding(ctx, inv.Streams, plan); err != nil {
+		if err := installer.ApplyOnboarding(ctx, inv.Streams, plan); err != nil {
 			return err
 		}
 	}
@@ -272,13 +273,6 @@ func onboardDocument(account string, plan *onboarding.Plan) views.OnboardDocumen
 		doc.Resources = append(doc.Resources, views.OnboardResource{Action: string(s.Action), Type: s.Type, Name: s.Name, Region: s.Region, Details: s.Details})
 	}
 	return doc
-}
-
-// applyOnboarding applies a plan, and reports each step.
-func applyOnboarding(ctx context.Context, streams *views.Streams, plan *onboarding.Plan) error {
-	err := plan.Apply(ctx, func(s onboarding.Step) { streams.Notice("The %s %s was %sd.", s.Type, s.Name, s.Action) })
-	streams.Diagnostics(plan.Warnings)
-	return err
 }
 
 // printOnboardingTemplate prints the onboarding template, and explains how to add the onboarded accounts to the admission policy.

@@ -7,21 +7,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
-	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
-	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/setup/installer"
 )
 
 // These are the answers to the question for a mode. Their names are the values of "mode" in cdk.json.
@@ -66,66 +61,19 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 	case choice == planeChoice:
 		return "--plane=" + inv.global.Plane, runSetUp(ctx, inv, account, "--plane="+inv.global.Plane)
 	}
-	missing, err := missingSetUp(ctx, inv, cfg, account)
-	if missing.bucket || missing.assets {
-		err = runSetUp(ctx, inv, account, "--direct", fmt.Sprint("--assets=", missing.assets))
+
+	target, err := setUpTarget(inv, cfg, account)
+	if err != nil {
+		return "", err
+	}
+	missing, err := installer.FindMissing(ctx, target)
+	if missing.StateBucket || missing.Assets {
+		err = runSetUp(ctx, inv, account, "--direct", fmt.Sprint("--assets=", missing.Assets))
 	}
 	if err != nil {
 		return "", err
 	}
 	return "--direct=true", offerToSaveDirect(ctx, inv)
-}
-
-// setUp has the parts of an account's set-up for --direct.
-type setUp struct {
-	bucket, assets bool
-	// denial is the error of a denied lookup of the asset storage. assets is then false, because the storage may exist.
-	denial error
-}
-
-// missingSetUp returns what --direct is known to lack in an account. The storage of cdk bootstrap is enough for assets.
-func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account string) (missing setUp, _ error) {
-	choice, err := StateBucketChoice(*inv.global)
-	if err != nil {
-		return missing, err
-	}
-	appContext, err := projectContext()
-	if err != nil {
-		return missing, err
-	}
-
-	bucket, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
-	missing.bucket = errors.Is(err, statebucket.ErrNone)
-	if err != nil && !missing.bucket {
-		return missing, err
-	}
-	if usesCDKStorage(*inv.global, appContext) {
-		return missing, nil
-	}
-	if missing.bucket {
-		missing.assets = true
-		return missing, nil
-	}
-
-	missing.assets, err = lacksAssetStorage(ctx, inv, cfg, bucket)
-	if unlessDenied(err) == nil { // After any other error, the deploy reports storage that is missing.
-		missing.denial = err
-	}
-	return missing, nil
-}
-
-// lacksAssetStorage reports whether AWS confirms that the region has neither Slipway's asset storage nor that of cdk bootstrap.
-func lacksAssetStorage(ctx context.Context, inv *invocation, cfg aws.Config, bucket statebucket.Found) (bool, error) {
-	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.Clock}
-	if own, err := assetstore.Read(ctx, objects, cfg.Region); err != nil || own.Bucket != "" {
-		return false, err
-	}
-	ofCDK := assetstore.CDKNames(assetstore.DefaultQualifier, bucket.Owner, cfg.Region)
-	_, err := s3store.BucketRegion(ctx, s3store.NewClient(cfg, ""), ofCDK.Bucket, bucket.Owner)
-	if awscall.Status(err) == http.StatusNotFound {
-		return true, nil
-	}
-	return false, err
 }
 
 // runSetUp runs bootstrap in the command's region, and in the account of its credentials. Bootstrap asks before it creates anything.

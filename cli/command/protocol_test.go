@@ -4,18 +4,12 @@ package command
 
 import (
 	"encoding/json"
-	"errors"
 	"regexp"
 	"testing"
 
-	"github.com/aws/smithy-go"
-
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // setProtocol changes the protocol in the control plane's descriptor. It returns the descriptor's new text.
@@ -69,38 +63,4 @@ func TestARolloutCanBeCancelledUnderALowerProtocol(t *testing.T) {
 
 		rollout.ends(ExitFailed).Has("cancelled")
 	})
-}
-
-func TestOnlyTheUpgradeOfRelease020WaitsForOpenRuns(t *testing.T) {
-	inIncident(t, "", pendingStream, func(in hangingShop) {
-		check := func(protocol int, f bootstrapFlags) error {
-			stored := map[string]any{"Name": descriptor.Parameter(descriptor.DefaultName), "Value": in.setProtocol(protocol)}
-			upgrade := &installation{name: descriptor.DefaultName, f: &f}
-			upgrade.before.Resources = map[string]*state.Resource{"Descriptor": {Properties: stored}}
-			return upgrade.checkOpenRuns(in.Context(), fakeplane.Config(in.cloud))
-		}
-		deploy := in.hang(deployIncident)
-
-		if err := check(0, bootstrapFlags{}); !codes.InError(err, "runs_open") {
-			in.Errorf("the upgrade of release 0.2.0 has returned %v, want a refusal", err)
-		}
-		in.check(check(0, bootstrapFlags{Destroy: true}))
-		in.check(check(1, bootstrapFlags{}))
-
-		in.run(ExitDone, "cancel Shop")
-		deploy.ends(ExitFailed)
-		in.check(check(0, bootstrapFlags{}))
-	})
-}
-
-func TestRelease020IsNotUpgradedIfItsRunsCannotBeListed(t *testing.T) {
-	denied := listedRunsOnly{err: errors.New("denied")}
-	if err := refuseOpenRuns(t.Context(), denied, "0.2.0"); !codes.InError(err, "unfinished_work_unchecked") {
-		t.Errorf("got %v, want a refusal", err)
-	}
-
-	lost := listedRunsOnly{err: &smithy.GenericAPIError{Code: "ResourceNotFoundException"}}
-	if err := refuseOpenRuns(t.Context(), lost, "0.2.0"); err != nil {
-		t.Errorf("a lost table has no runs, but got %v", err)
-	}
 }

@@ -3,35 +3,12 @@ package views
 import (
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/setup/prices"
+	"github.com/slipway-cdk/slipway/pkg/setup/installer/intent"
 )
-
-// BootstrapIntent describes the resources that a bootstrap will create.
-type BootstrapIntent struct {
-	Account, Region, StateBucket string
-	// NewBucket is true if the state bucket does not exist yet.
-	NewBucket bool
-	// Storage has the other buckets and the repository that do not exist yet.
-	Storage []BootstrapStorage
-	// ExecutionRole is the name of a new control plane's execution role, if it gets one.
-	ExecutionRole string
-	// Parts lists the control plane's resources by resource type.
-	Parts []prices.Part
-	// Monthly is the cost of the idle control plane, in US dollars per month.
-	Monthly float64
-}
-
-// BootstrapStorage is a bucket or a repository that a bootstrap will create.
-type BootstrapStorage struct {
-	// Resource is the purpose, type and name, such as "asset bucket my-assets".
-	Resource string
-	// MayExist is true if the user may not check whether the resource exists.
-	MayExist bool
-}
 
 // BootstrapIntent prints the resources that a bootstrap will create and their idle cost. It writes to standard error, like the confirmation
 // prompt that follows.
-func (s *Streams) BootstrapIntent(in BootstrapIntent) {
+func (s *Streams) BootstrapIntent(in intent.Summary) {
 	say := s.Notice
 	bucket := "exists"
 	if in.NewBucket {

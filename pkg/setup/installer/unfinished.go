@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"context"
@@ -12,35 +10,39 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
+// maxRolloutsSearched is how many of the newest rollouts are read to find the open ones.
+const maxRolloutsSearched = 100
+
 // warnOfUnfinishedWork names the open runs and rollouts and the previews of the control plane that is about to be removed. An error is
 // only a warning, because a broken control plane must be removable too.
-func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane plane.Plane, name string) {
-	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
+func (in *Installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane plane.Plane) {
+	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), in.name)
 	if errors.Is(err, descriptor.ErrNoPlane) {
 		return
 	}
 	if err != nil {
-		in.streams.Diagnostics(notListed("open runs and previews", "ssm:GetParameter", err))
+		in.host.Diagnostics(notListed("open runs and previews", "ssm:GetParameter", err))
 		return
 	}
 	log := remote.Connect(cfg, d, "").Log()
-	in.streams.Diagnostics(openRunsWarning(ctx, log))
-	in.streams.Diagnostics(openRolloutsWarning(ctx, eventlog.Log{Store: log}))
-	in.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: locate.StatesOf(plane)}, d.StateMachine))
+	in.host.Diagnostics(in.openRunsWarning(ctx, log))
+	in.host.Diagnostics(openRolloutsWarning(ctx, eventlog.Log{Store: log}))
+	in.host.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: stackstate.New(plane.States(), plane.Log())}, d.StateMachine))
 }
 
 // openRunsWarning names the commands that have not ended.
-func openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
+func (in *Installation) openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
 	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
 		return notListed("open runs", "dynamodb:Query and dynamodb:BatchGetItem", err)
@@ -53,8 +55,8 @@ func openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
 	}
 	var names []string
 	for _, h := range open {
-		if h.Root == h.RunID && !locate.ChangesNothing(h) {
-			what := append([]string{string(h.Command)}, runEntry(h, children[h.RunID]).Stacks...)
+		if h.Root == h.RunID && !slices.Contains(tasks.ReadingCommands, h.Command) {
+			what := append([]string{string(h.Command)}, in.host.StacksOfRun(h, children[h.RunID])...)
 			names = append(names, fmt.Sprintf("%s (%s)", h.RunID, strings.Join(what, " ")))
 		}
 	}

@@ -1,15 +1,13 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
-	"bytes"
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
@@ -36,12 +34,11 @@ func TestBootstrapRegistersItsBucketInEveryRegion(t *testing.T) {
 	mark(fakeplane.StateBucket, fakeaws.Region, storage)
 	mark(secondBucket, fakeaws.Region, storage)
 
-	var said bytes.Buffer
-	register := func(bucket string, dryRun bool) {
-		to := views.Stream{Writer: &said}
-		in := &installation{streams: &views.Streams{Out: to, Err: to}, f: &bootstrapFlags{change: changeFlags{DryRun: dryRun}}, account: fakeaws.Account}
+	register := func(bucket string, dryRun bool) string {
+		in, said := testInstallation(Options{DryRun: dryRun})
 		in.bucket.Name = bucket
 		in.registerBucket(t.Context(), cfg, store(bucket))
+		return said.String()
 	}
 	wantObjects := func(want ...string) {
 		t.Helper()
@@ -52,16 +49,36 @@ func TestBootstrapRegistersItsBucketInEveryRegion(t *testing.T) {
 		}
 	}
 
-	register(secondBucket, true)
-	register(fakeplane.StateBucket, false)
+	said := register(secondBucket, true)
+	said += register(fakeplane.StateBucket, false)
 	wantObjects(registrations + fakeplane.StateBucket)
-	if said.Len() > 0 {
-		t.Errorf("the first bootstrap says %q, want nothing", &said)
+	if said != "" {
+		t.Errorf("the first bootstrap says %q, want nothing", said)
 	}
 
 	missing := assetstore.OwnNames(fakeaws.Account, "eu-west-1")
 	mark(secondBucket, "eu-west-1", missing)
-	register(secondBucket, false)
+	said = register(secondBucket, false)
 	wantObjects(registrations+fakeplane.StateBucket, registrations+secondBucket)
-	clitest.Output(t, said.String()).Has("also reads these state buckets: "+fakeplane.StateBucket, "could not be registered in the asset bucket "+missing.Bucket)
+	clitest.Output(t, said).Has("also reads these state buckets: "+fakeplane.StateBucket, "could not be registered in the asset bucket "+missing.Bucket)
+}
+
+func TestADeniedResponseBucketIsOnlyAWarning(t *testing.T) {
+	cfg := served(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodHead {
+			w.WriteHeader(http.StatusNotFound)
+			return
+		}
+		http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+	})
+	in, said := testInstallation(Options{})
+	in.bucket.Region = "eu-west-1"
+
+	if err := in.prepareResponseBucket(t.Context(), cfg); err != nil {
+		t.Fatal(err)
+	}
+
+	if !strings.Contains(said.String(), "s3:CreateBucket") {
+		t.Errorf("no warning names the action:\n%s", said)
+	}
 }

@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"fmt"

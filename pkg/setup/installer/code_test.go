@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"io"
@@ -9,12 +7,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 )
 
@@ -61,11 +56,8 @@ func TestBootstrapFailsIfItCannotUseTheCodeBucket(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			quiet := views.Stream{Writer: io.Discard}
-			in := &installation{
-				streams: &views.Streams{Out: quiet, Err: quiet}, clock: clock.Real{}, f: &bootstrapFlags{}, asm: asm,
-				account: fakeaws.Account, region: fakeaws.Region, name: defaultPlane,
-			}
+			in, _ := testInstallation(Options{})
+			in.asm = asm
 
 			err = in.uploadCode(t.Context(), fakeplane.Config(&denyingS3{action: action}))
 

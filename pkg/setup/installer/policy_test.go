@@ -1,13 +1,10 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
@@ -24,9 +21,9 @@ func TestBootstrapDoesNotReplaceALostPolicyWithAnOpenOne(t *testing.T) {
 		"a bootstrap of protocol 9": {installedWithProtocol(9), false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var printed strings.Builder
 			states := &state.Store{Objects: &memory.Objects{}}
-			in := &installation{streams: &views.Streams{Err: views.Stream{Writer: &printed}}, f: &bootstrapFlags{NoRole: true}, name: "slipway", before: c.before}
+			in, printed := testInstallation(Options{NoRole: true})
+			in.before = c.before
 
 			if err := in.writeAdmissionPolicy(t.Context(), states); err != nil {
 				t.Fatal(err)
@@ -43,7 +40,7 @@ func TestBootstrapDoesNotReplaceALostPolicyWithAnOpenOne(t *testing.T) {
 }
 
 func installedWithProtocol(protocol int) descriptor.Installed {
-	value := fmt.Sprintf(`{"version": 1, "protocol": %d, "table": "runs", "uploadsBucket": "uploads",
+	value := fmt.Sprintf(`{"version": 1, "protocol": %d, "table": "slipway-runs", "uploadsBucket": "uploads",
 		"stateMachineArn": "arn:aws:states:us-east-1:123456789012:stateMachine:run",
 		"region": "us-east-1", "account": "123456789012", "stateBucket": "state"}`, protocol)
 	return descriptor.Installed{Resources: map[string]*state.Resource{

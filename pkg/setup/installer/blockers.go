@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"context"
@@ -23,9 +21,9 @@ import (
 
 // checkRemovable refuses to remove a control plane if IAM would not delete one of its policies or roles. The destroy would find that out
 // only after it has deleted half of the resources.
-func (in *installation) checkRemovable(ctx context.Context, cfg aws.Config, states *state.Store) error {
+func (in *Installation) checkRemovable(ctx context.Context, cfg aws.Config, states *state.Store) error {
 	stacks := []string{in.asm.Stacks[0].Name}
-	if !in.f.NoRole {
+	if !in.opts.NoRole {
 		stacks = append(stacks, bootstrap.RoleStackName(in.name))
 	}
 	var records []*state.Record
@@ -36,7 +34,7 @@ func (in *installation) checkRemovable(ctx context.Context, cfg aws.Config, stat
 	}
 	blockers, err := removalBlockers(ctx, iam.NewFromConfig(cfg), records)
 	if err != nil {
-		in.streams.Diagnostics(notListed("IAM attachments",
+		in.host.Diagnostics(notListed("IAM attachments",
 			"iam:ListEntitiesForPolicy, iam:ListAttachedRolePolicies, iam:ListRolePolicies and iam:ListInstanceProfilesForRole", err))
 	}
 	return blockers.Err()

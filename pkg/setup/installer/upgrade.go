@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"cmp"
@@ -21,12 +19,12 @@ import (
 )
 
 // release returns the release of the assembly being installed. With --assembly, it can differ from the program's release.
-func (in *installation) release() string {
-	return cmp.Or(bootstrap.ReleaseIn(in.asm.Stacks[0].Template), releaseName())
+func (in *Installation) release() string {
+	return cmp.Or(bootstrap.ReleaseIn(in.asm.Stacks[0].Template), in.opts.Release)
 }
 
 // checkDowngrade refuses to replace a control plane with an older release, unless --allow-downgrade is given.
-func (in *installation) checkDowngrade() error {
+func (in *Installation) checkDowngrade() error {
 	have := in.installed.Release
 	want := in.release()
 	if !built.Older(want, have) {
@@ -37,21 +35,21 @@ func (in *installation) checkDowngrade() error {
 		Detail: "an older release may not be able to read the admission policy, open runs and state that a newer one has written",
 		Next:   "Use Slipway " + have + " or later. To downgrade, follow \"Downgrade\" in docs/control-plane/upgrading.md, and pass --allow-downgrade.",
 	}
-	if !in.f.AllowDowngrade {
+	if !in.opts.AllowDowngrade {
 		return diag.Diagnostics{d}
 	}
 	d.Severity = diag.Warning
 	d.Summary = "this downgrades the control plane from " + have + " to " + want
 	d.Next = ""
-	in.streams.Diagnostics(diag.Diagnostics{d})
+	in.host.Diagnostics(diag.Diagnostics{d})
 	return nil
 }
 
 // checkOpenRuns refuses to upgrade a control plane of release 0.2.0 or earlier while it has open runs. An execution keeps the definition of
 // its state machine, and the functions no longer accept the requests of those definitions.
-func (in *installation) checkOpenRuns(ctx context.Context, cfg aws.Config) error {
+func (in *Installation) checkOpenRuns(ctx context.Context, cfg aws.Config) error {
 	d, installed := in.before.Descriptor(in.name)
-	if in.f.Destroy || !installed || d.Protocol > 0 {
+	if in.opts.Destroy || !installed || d.Protocol > 0 {
 		return nil
 	}
 	return refuseOpenRuns(ctx, remote.Connect(cfg, d, "").Log(), d.Release)
@@ -83,7 +81,7 @@ func refuseOpenRuns(ctx context.Context, log runlog.Store, release string) error
 
 // fitConcurrency reads the account's Lambda concurrency limit and passes it to the control plane's stack as a parameter. It does nothing if
 // the user has set that parameter.
-func (in *installation) fitConcurrency(ctx context.Context, cfg aws.Config) error {
+func (in *Installation) fitConcurrency(ctx context.Context, cfg aws.Config) error {
 	if _, given := in.parameters[bootstrap.ConcurrencyParameter]; given {
 		return nil
 	}
@@ -92,7 +90,7 @@ func (in *installation) fitConcurrency(ctx context.Context, cfg aws.Config) erro
 	}
 	concurrency, err := bootstrap.AccountConcurrency(ctx, cfg)
 	if err != nil {
-		in.streams.Diagnostics(diag.Diagnostics{{
+		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "concurrency_unchecked", Summary: "the account's Lambda concurrency could not be read, so the control plane's limit is not adjusted to it",
 			Detail: err.Error(),
 			Next:   "Allow lambda:GetAccountSettings and repeat the command, or pass --parameter " + bootstrap.ConcurrencyParameter + "=N.",
@@ -100,6 +98,6 @@ func (in *installation) fitConcurrency(ctx context.Context, cfg aws.Config) erro
 		return ctx.Err()
 	}
 	in.parameters[bootstrap.ConcurrencyParameter] = strconv.Itoa(concurrency)
-	in.streams.Notice("The account's unreserved Lambda concurrency in %s is %d.", in.region, concurrency)
+	in.host.Notice("The account's unreserved Lambda concurrency in %s is %d.", in.region, concurrency)
 	return nil
 }

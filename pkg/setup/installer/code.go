@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"cmp"
@@ -25,12 +23,12 @@ import (
 )
 
 // codeBucket returns the bucket for the code of the control plane's functions.
-func (in *installation) codeBucket() storage.Bucket {
+func (in *Installation) codeBucket() storage.Bucket {
 	return storage.Bucket{Name: descriptor.CodeBucket(in.account, in.region), Region: in.region, Account: in.account}
 }
 
 // uploadCode uploads the code of the functions, and makes the control plane's stack refer to it. A dry run uploads nothing.
-func (in *installation) uploadCode(ctx context.Context, cfg aws.Config) error {
+func (in *Installation) uploadCode(ctx context.Context, cfg aws.Config) error {
 	bucket := in.codeBucket()
 	if err := in.prepareBucket(ctx, cfg, bucket); err != nil {
 		action := "s3:CreateBucket"
@@ -41,9 +39,9 @@ func (in *installation) uploadCode(ctx context.Context, cfg aws.Config) error {
 	}
 
 	var to asset.Bucket
-	if !in.f.change.DryRun {
-		to = (&accounts.Accounts{Base: cfg, Own: in.account, Clock: in.clock, Direct: true}).AssetBuckets()
-		in.streams.Notice("Uploading the code of the functions to bucket %s.", bucket.Name)
+	if !in.opts.DryRun {
+		to = (&accounts.Accounts{Base: cfg, Own: in.account, Clock: in.target.Clock, Direct: true}).AssetBuckets()
+		in.host.Notice("Uploading the code of the functions to bucket %s.", bucket.Name)
 	}
 	bootstrap.Redirect(in.asm.Stacks[0], bucket.Name)
 	err := planecode.Upload(ctx, in.asm.Stacks[0], in.name, asset.Env{Account: in.account, Region: in.region}, to)
@@ -65,7 +63,7 @@ func explainCodeBucket(bucket, action string, err error) error {
 
 // verifyCode returns an error for each function that does not run its archive. Until an upgrade has changed the execution role, that
 // role can still overwrite an archive.
-func (in *installation) verifyCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
+func (in *Installation) verifyCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
 	installed, err := descriptor.ReadInstalled(ctx, states, bootstrap.StackName(in.name), in.region)
 	if err != nil {
 		return err
@@ -73,7 +71,7 @@ func (in *installation) verifyCode(ctx context.Context, cfg aws.Config, states *
 	var problems diag.Diagnostics
 	for _, f := range planecode.Compare(ctx, lambda.NewFromConfig(cfg), installed.Resources) {
 		if f.Err != nil {
-			in.streams.Diagnostics(diag.Diagnostics{{
+			in.host.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "control_plane_code_unchecked", Summary: "the code of function " + f.Name + " could not be checked",
 				Detail: f.Err.Error(), Next: "Run `slipway doctor`, which repeats the check.",
 			}})
@@ -89,14 +87,14 @@ func (in *installation) verifyCode(ctx context.Context, cfg aws.Config, states *
 }
 
 // removeCode deletes the code of a control plane that has been removed.
-func (in *installation) removeCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
+func (in *Installation) removeCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
 	bucket := in.codeBucket()
 	others, err := bootstrap.RemoveAssets(ctx, cfg, states, bucket, in.name)
 	if len(others) > 0 {
-		in.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", bucket.Name, in.region, strings.Join(others, ", "))
+		in.host.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", bucket.Name, in.region, strings.Join(others, ", "))
 	}
 	if awscall.Status(err) == http.StatusForbidden {
-		in.streams.Notice("Bucket %s is kept if it exists, because s3:ListBucket, s3:DeleteObject or s3:DeleteBucket is denied.", bucket.Name)
+		in.host.Notice("Bucket %s is kept if it exists, because s3:ListBucket, s3:DeleteObject or s3:DeleteBucket is denied.", bucket.Name)
 		return nil
 	}
 	return err

@@ -1,12 +1,11 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
@@ -23,14 +22,14 @@ import (
 
 // checkStoredPolicies stops an upgrade if the new release can't use the stored admission policy or one of its plan policies. After such an
 // upgrade, the control plane would reject every deploy. A pattern that can match nothing only gets a warning.
-func (in *installation) checkStoredPolicies(ctx context.Context, objects objectstore.Store) error {
+func (in *Installation) checkStoredPolicies(ctx context.Context, objects objectstore.Store) error {
 	where := "s3://" + in.bucket.Name + "/" + layout.PolicyKey
 	stored, err := objects.Get(ctx, layout.PolicyKey)
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 		return nil
 	case awscall.Code(err) == "AccessDenied":
-		in.streams.Diagnostics(diag.Diagnostics{{
+		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "admission_policy_unchecked", Summary: "the stored policies were not checked", Detail: "s3:GetObject was denied for " + where,
 			Next: "Run `slipway bootstrap --dry-run` with that permission. A policy with an error makes the control plane refuse every deploy.",
 		}})
@@ -39,9 +38,9 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 		return fmt.Errorf("reading %s: %w", where, err)
 	}
 	policy, found := policyfile.Check(stored.Body, policyfile.Target{})
-	in.streams.Diagnostics(policyfile.PatternWarnings(policy, in.clock.Now()))
+	in.host.Diagnostics(policyfile.PatternWarnings(policy, in.target.Clock.Now()))
 
-	problems := errorsOf(found)
+	problems := slices.DeleteFunc(found, func(d diag.Diagnostic) bool { return d.Severity != diag.Error })
 	if len(problems) == 0 {
 		return nil
 	}
@@ -57,24 +56,24 @@ const lastOpenProtocol = 8
 
 // getsFirstPolicy reports whether a missing admission policy is written: at an installation, and for a control plane that has worked without
 // one. Any other control plane has lost its policy, whose rules, approvals and freezes the first one would lift.
-func (in *installation) getsFirstPolicy() bool {
+func (in *Installation) getsFirstPolicy() bool {
 	d, installed := in.before.Descriptor(in.name)
 	return !installed || d.Protocol <= lastOpenProtocol
 }
 
 // writeAdmissionPolicy writes the first admission policy (the file that says who may deploy which stacks) if it is due. If the stored policy
 // has the user's own rules, it is left unchanged.
-func (in *installation) writeAdmissionPolicy(ctx context.Context, states *state.Store) error {
+func (in *Installation) writeAdmissionPolicy(ctx context.Context, states *state.Store) error {
 	if !in.getsFirstPolicy() {
 		_, err := states.Objects.Get(ctx, layout.PolicyKey)
 		if errors.Is(err, objectstore.ErrNotFound) {
-			in.streams.Diagnostics(diag.Diagnostics{admission.MissingPolicy(diag.Warning)})
+			in.host.Diagnostics(diag.Diagnostics{admission.MissingPolicy(diag.Warning)})
 		}
-		if err != nil || in.f.NoRole { // checkStoredPolicies has reported a policy that can't be read.
+		if err != nil || in.opts.NoRole { // checkStoredPolicies has reported a policy that can't be read.
 			return nil
 		}
 	}
-	if in.f.NoRole {
+	if in.opts.NoRole {
 		_, err := bootstrap.WritePolicy(ctx, states.Objects, "")
 		return err
 	}
@@ -90,19 +89,19 @@ func (in *installation) writeAdmissionPolicy(ctx context.Context, states *state.
 	}
 
 	if !stands {
-		in.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
+		in.host.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
 	}
 	policy, unread := admission.ReadPolicy(ctx, states.Objects)
 	if lacking := bootstrap.UnnamedCommands(policy); unread == nil && len(lacking) > 0 {
-		in.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
+		in.host.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
 	}
 	return nil
 }
 
 // writePolicyAfterFailure writes the first policy if a failed bootstrap has deployed the control plane, but not its execution role. The next
 // bootstrap would take that control plane for one that has lost its policy. If this fails too, that bootstrap names `policy put`.
-func (in *installation) writePolicyAfterFailure(ctx context.Context, states *state.Store) {
-	if in.f.change.DryRun || in.f.Destroy || !in.getsFirstPolicy() {
+func (in *Installation) writePolicyAfterFailure(ctx context.Context, states *state.Store) {
+	if in.opts.DryRun || !in.getsFirstPolicy() {
 		return
 	}
 	ctx = context.WithoutCancel(ctx)
@@ -112,8 +111,8 @@ func (in *installation) writePolicyAfterFailure(ctx context.Context, states *sta
 	}
 
 	role := ""
-	if !in.f.NoRole {
-		path := cmp.Or(in.parameter(rolePathParameter), "/")
+	if !in.opts.NoRole {
+		path := cmp.Or(in.parameter(RolePathParameter), "/")
 		role = "arn:" + asset.PartitionOf(in.region) + ":iam::" + in.account + ":role" + path + bootstrap.RoleName(in.name, in.region)
 	}
 	_, _ = bootstrap.WritePolicy(ctx, states.Objects, role)

@@ -1,6 +1,4 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
 	"context"
@@ -8,58 +6,45 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/installer/intent"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // preview lists everything that the bootstrap will create, and asks before it creates any storage. The control plane's stacks get a plan
 // and a question of their own later.
-func (in *installation) preview(ctx context.Context, cfg aws.Config, objects objectstore.Store) (err error) {
-	intent := views.BootstrapIntent{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
-	if intent.Storage, err = in.missingStorage(ctx, cfg, objects); err != nil {
+func (in *Installation) preview(ctx context.Context, cfg aws.Config, objects objectstore.Store) (err error) {
+	summary := intent.Summary{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
+	if summary.Storage, err = in.missingStorage(ctx, cfg, objects); err != nil {
 		return err
 	}
-	if !in.f.BucketOnly {
+	if !in.opts.StorageOnly {
 		parts, err := bootstrap.Parts(in.asm.Stacks[0].Template)
 		if err != nil {
 			return err
 		}
-		intent.Parts = parts
-		intent.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
-		if !in.f.NoRole && len(in.before.Resources) == 0 {
-			intent.ExecutionRole = bootstrap.RoleName(in.name, in.region)
+		summary.Parts = parts
+		summary.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
+		if !in.opts.NoRole && len(in.before.Resources) == 0 {
+			summary.ExecutionRole = bootstrap.RoleName(in.name, in.region)
 		}
 	}
-	in.streams.BootstrapIntent(intent)
-	// A script needs --yes only for the state bucket, as in earlier releases.
-	inScript := !in.streams.InTerminal || in.f.change.JSON
-	needsConsent := in.newBucket || (len(intent.Storage) > 0 && !inScript)
-	if !needsConsent || in.f.change.Yes || in.f.change.DryRun || in.f.unattended {
+
+	in.host.ShowIntent(summary)
+	if in.opts.DryRun || in.unattended {
 		return nil
 	}
-	if !in.streams.InTerminal {
-		return diag.Diagnostics{{
-			Severity: diag.Error, Code: "approval_needed", Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
-			Next: "Review the changes above, then repeat the command with --yes.",
-		}}
-	}
-	yes, err := in.streams.Ask(ctx, "Create this storage?")
-	if err == nil && !yes {
-		return diag.Errorf("nothing was created", "it was not approved").WithCode("not_approved")
-	}
-	return err
+	return in.host.ApproveStorage(ctx, summary)
 }
 
 // missingStorage returns the buckets and the repository that the bootstrap will create besides the state bucket. It leaves out a bucket to
 // which access is denied. The step that would create that bucket gets the same denial, and reports it.
-func (in *installation) missingStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store) (missing []views.BootstrapStorage, err error) {
+func (in *Installation) missingStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store) (missing []intent.Storage, err error) {
 	add := func(purpose string, p *storage.Plan) {
 		if p.New {
-			missing = append(missing, views.BootstrapStorage{Resource: purpose + " " + p.Resource, MayExist: p.Unknown})
+			missing = append(missing, intent.Storage{Resource: purpose + " " + p.Resource, MayExist: p.Unknown})
 		}
 	}
 	addBucket := func(purpose string, bucket storage.Bucket) error {
@@ -91,7 +76,7 @@ func (in *installation) missingStorage(ctx context.Context, cfg aws.Config, obje
 			return nil, err
 		}
 	}
-	if !in.f.BucketOnly {
+	if !in.opts.StorageOnly {
 		if err := addBucket("code", in.codeBucket()); err != nil {
 			return nil, err
 		}

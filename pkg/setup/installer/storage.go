@@ -1,10 +1,10 @@
-//go:build !localonly
-
-package command
+package installer
 
 import (
+	"cmp"
 	"context"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -26,9 +26,22 @@ import (
 // assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
 const assetStorageParameter = "AssetStorage"
 
+// prepareStateBucket creates the state bucket, or adds the settings that it lacks.
+func (in *Installation) prepareStateBucket(ctx context.Context, cfg aws.Config) error {
+	bucket := storage.StateBucket(in.bucket.Name, in.bucket.Region, in.account, in.target.StateBucket.Prefix)
+	if days, err := strconv.ParseInt(in.parameter("JournalDays"), 10, 32); err == nil && days >= 0 {
+		bucket.RunDays = cmp.Or(int32(days), storage.Forever)
+	}
+	err := in.prepareBucket(ctx, cfg, bucket)
+	if err == nil && in.newBucket && !in.opts.DryRun {
+		in.host.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
+	}
+	return err
+}
+
 // prepareResponseBucket creates the bucket for the responses of custom resources, unless the state bucket is in the same region. Only
 // handlers without a route to the internet need it, so a denial is a warning.
-func (in *installation) prepareResponseBucket(ctx context.Context, cfg aws.Config) error {
+func (in *Installation) prepareResponseBucket(ctx context.Context, cfg aws.Config) error {
 	if in.region == in.bucket.Region {
 		return nil
 	}
@@ -36,20 +49,20 @@ func (in *installation) prepareResponseBucket(ctx context.Context, cfg aws.Confi
 	err := in.prepareBucket(ctx, cfg, bucket)
 	switch {
 	case awscall.Status(err) == http.StatusForbidden:
-		in.streams.Diagnostics(diag.Diagnostics{{
+		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "response_bucket_missing", Summary: "custom resources in isolated subnets of " + in.region + " can't respond without bucket " + bucket.Name,
 			Detail: err.Error(), Next: "If you have such resources, allow s3:ListBucket and s3:CreateBucket on that bucket, and repeat the command.",
 		}})
 		return nil
-	case err == nil && !in.f.change.DryRun:
-		in.streams.Notice("Custom resources in %s respond to bucket %s.", in.region, bucket.Name)
+	case err == nil && !in.opts.DryRun:
+		in.host.Notice("Custom resources in %s respond to bucket %s.", in.region, bucket.Name)
 	}
 	return err
 }
 
 // prepareStorage creates Slipway's own asset storage if the user requests it, or if the command installs a new control plane. An upgrade
 // keeps the control plane's current storage.
-func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store) error {
+func (in *Installation) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store) error {
 	asked := in.asksForOwnStorage()
 	byDefault, err := in.getsOwnStorage()
 	if err != nil || !asked && !byDefault {
@@ -59,16 +72,16 @@ func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		in.parameters[assetStorageParameter] = descriptor.OwnStorage
 	}
 	assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags()}
-	if !in.newBucket || !in.f.change.DryRun {
+	if !in.newBucket || !in.opts.DryRun {
 		assets.Objects = objects
 	}
-	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return in.applyStorage(ctx, p, in.f.change) })
-	if err == nil && !marked && !in.f.change.DryRun {
-		own, err = assetstore.Write(ctx, objects, in.region, own, in.clock.Now())
+	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return in.applyStorage(ctx, p) })
+	if err == nil && !marked && !in.opts.DryRun {
+		own, err = assetstore.Write(ctx, objects, in.region, own, in.target.Clock.Now())
 	}
 	if !asked && awscall.Denied(err) {
 		delete(in.parameters, assetStorageParameter)
-		in.streams.Diagnostics(diag.Diagnostics{{
+		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "asset_storage_not_created", Detail: err.Error(),
 			Summary: "Slipway's own asset storage could not be created, so the control plane publishes to the storage of cdk bootstrap",
 			Next: "Don't run `cdk gc` there. Or allow s3:CreateBucket and ecr:CreateRepository, and run `slipway bootstrap --parameter " +
@@ -76,20 +89,20 @@ func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		}})
 		return nil
 	}
-	if err == nil && !in.f.change.DryRun {
-		in.streams.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
+	if err == nil && !in.opts.DryRun {
+		in.host.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
 	}
 	return err
 }
 
 // registerBucket registers the state bucket in the asset storage of every region for which it has a marker, so that the gc of another state
 // bucket reads this one too. It only warns of a failure.
-func (in *installation) registerBucket(ctx context.Context, cfg aws.Config, objects objectstore.Store) {
-	if in.f.change.DryRun {
+func (in *Installation) registerBucket(ctx context.Context, cfg aws.Config, objects objectstore.Store) {
+	if in.opts.DryRun {
 		return
 	}
 	warn := func(err error) {
-		in.streams.Diagnostics(diag.Diagnostics{{
+		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "state_bucket_not_registered", Summary: "the state bucket could not be registered in its asset storage",
 			Detail: err.Error(), Next: "Repeat the command with s3:ListBucket on the state bucket, and s3:GetObject on its " + layout.MarkerPrefix + "*.",
 		}})
@@ -98,7 +111,7 @@ func (in *installation) registerBucket(ctx context.Context, cfg aws.Config, obje
 	if err != nil {
 		warn(err)
 	}
-	assets := accounts.NewAssetStorage(&accounts.Accounts{Base: cfg, Own: in.account, Clock: in.clock, Direct: true}, true)
+	assets := accounts.NewAssetStorage(&accounts.Accounts{Base: cfg, Own: in.account, Clock: in.target.Clock, Direct: true}, true)
 	for _, marker := range markers {
 		region := layout.StorageMarker.Value(marker.Key, "region")
 		if region == "" {
@@ -112,24 +125,24 @@ func (in *installation) registerBucket(ctx context.Context, cfg aws.Config, obje
 			continue
 		}
 		target := asset.Target{Account: in.account, Region: region, Bucket: own.Bucket}
-		in.streams.Diagnostics(assets.Register(ctx, target, in.bucket.Name))
+		in.host.Diagnostics(assets.Register(ctx, target, in.bucket.Name))
 		// The list is needed only for this notice.
 		if users, err := assets.Registered(ctx, target, in.bucket.Name); err == nil && len(users) > 1 {
 			others := collections.Map(users[1:], func(b unused.StateBucket) string { return b.Name })
-			in.streams.Notice("The asset storage of %s is shared, so gc also reads these state buckets: %s.", region, strings.Join(others, ", "))
+			in.host.Notice("The asset storage of %s is shared, so gc also reads these state buckets: %s.", region, strings.Join(others, ", "))
 		}
 	}
 }
 
-// asksForOwnStorage reports whether the command line asks for Slipway's own asset storage.
-func (in *installation) asksForOwnStorage() bool {
-	return in.f.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
+// asksForOwnStorage reports whether the options ask for Slipway's own asset storage.
+func (in *Installation) asksForOwnStorage() bool {
+	return in.opts.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
 }
 
 // getsOwnStorage reports whether the control plane should publish assets to Slipway's own bucket and image repository by default. It should
 // if it is being installed for the first time, and the user has not chosen where assets are stored.
-func (in *installation) getsOwnStorage() (bool, error) {
-	if _, chosen := in.parameters[assetStorageParameter]; chosen || in.f.BucketOnly {
+func (in *Installation) getsOwnStorage() (bool, error) {
+	if _, chosen := in.parameters[assetStorageParameter]; chosen || in.opts.StorageOnly {
 		return false, nil
 	}
 	stack := in.asm.Stacks[0]
@@ -139,42 +152,42 @@ func (in *installation) getsOwnStorage() (bool, error) {
 	return len(in.before.Resources) == 0, nil
 }
 
-func (in *installation) prepareBucket(ctx context.Context, cfg aws.Config, bucket storage.Bucket) error {
+func (in *Installation) prepareBucket(ctx context.Context, cfg aws.Config, bucket storage.Bucket) error {
 	bucket.Tags = in.tags()
-	bucket.Clock = in.clock
+	bucket.Clock = in.target.Clock
 	p, err := bucket.Plan(ctx, cfg)
 	if err != nil {
 		return err
 	}
-	return in.applyStorage(ctx, p, in.f.change)
+	return in.applyStorage(ctx, p)
 }
 
 // applyStorage creates an asset bucket or an image repository. If the resource already exists, applyStorage lists the changes and asks
 // before applying them. Without the user's consent it only prints a warning, because the storage works without the changes.
-func (in *installation) applyStorage(ctx context.Context, p *storage.Plan, f changeFlags) (err error) {
-	in.streams.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
+func (in *Installation) applyStorage(ctx context.Context, p *storage.Plan) (err error) {
+	in.host.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
 	if len(p.Changes) > 0 {
-		in.streams.Notice("Changes to the existing %s, which other tools may share:", p.Resource)
+		in.host.Notice("Changes to the existing %s, which other tools may share:", p.Resource)
 	}
 	for _, c := range p.Changes {
-		in.streams.Notice("  %s", c.Action)
+		in.host.Notice("  %s", c.Action)
 	}
-	if f.DryRun {
+	if in.opts.DryRun {
 		return nil
 	}
-	approved := f.Yes || len(p.Changes) == 0
-	if !approved && in.streams.InTerminal {
-		if approved, err = in.streams.Ask(ctx, "Change "+p.Resource+"?"); err != nil {
+	approved := len(p.Changes) == 0
+	if !approved {
+		if approved, err = in.host.ApproveChanges(ctx, p.Resource); err != nil {
 			return err
 		}
 	}
 	if approved {
 		denied, err := p.Apply(ctx)
-		in.streams.Diagnostics(denied)
+		in.host.Diagnostics(denied)
 		return err
 	}
 	for _, c := range p.Changes {
-		in.streams.Diagnostics(diag.Diagnostics{p.Warning(c, "It is used as it is. To make the listed changes, repeat the command with --yes.")})
+		in.host.Diagnostics(diag.Diagnostics{p.Warning(c, "It is used as it is. To make the listed changes, repeat the command with --yes.")})
 	}
 	return nil
 }
