@@ -22,7 +22,7 @@ import (
 func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
 		if root.Result != runlog.ResultSucceeded && !root.Failure.HasCode(codes.Rejected) && !root.Failure.HasCode(codes.Superseded) {
-			pr.Streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
+			pr.Streams.Notice("To see the cause and what to do, run %s", diag.Slipway("diagnose", root.RunID))
 		}
 		return
 	}
@@ -34,7 +34,7 @@ func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 	if root.Command == runlog.CommandRollback || slices.ContainsFunc(stacks, func(h runlog.Header) bool { return h.Phase == plan.PhaseRollback }) {
 		saved = "The completed changes and reverts are saved."
 	}
-	pr.Streams.Notice("Stopped: %s. %s", root.Failure.Summary, saved)
+	pr.Streams.Notice("Stopped: %s. %s", root.Failure.Advised.Of(root.Failure.Summary), saved)
 	for _, way := range cancellationAdvice(root, stacks) {
 		pr.Streams.Notice("%s", way)
 	}
@@ -45,7 +45,7 @@ func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 func withoutRepeatedAdvice(root runlog.Header, warnings diag.Diagnostics) diag.Diagnostics {
 	return collections.Map(warnings, func(d diag.Diagnostic) diag.Diagnostic {
 		if root.Cancelled() && d.Code == codes.Unfinished && d.LogicalID == "" {
-			d.Next = ""
+			d = d.WithNext()
 		}
 		return d
 	})
@@ -53,8 +53,8 @@ func withoutRepeatedAdvice(root runlog.Header, warnings diag.Diagnostics) diag.D
 
 // cancellationAdvice returns advice on how to continue or roll back a cancelled run. Some stacks may have finished deploying before the
 // cancellation. Slipway keeps no list of changes to roll back for those stacks, so only another deploy can revert them.
-func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
-	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
+func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []diag.Text {
+	ways := []diag.Text{diag.Say("To continue, run the same ", diag.Slipway(string(root.Command)), " again. It skips the completed changes.")}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced+c.Unfinished > 0 }
 	var cancelled []addrs.StackRef
 	whole := false
@@ -69,10 +69,10 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
 		}
 	}
 	if len(cancelled) > 0 {
-		ways = append(ways, "To roll back: `slipway rollback "+addrs.InCommand(cancelled...)+"`")
+		ways = append(ways, diag.Say("To roll back: ", diag.Slipway("rollback").On(cancelled...)))
 	}
 	if whole {
-		ways = append(ways, "To revert a stack that has SUCCEEDED, deploy its previous version.")
+		ways = append(ways, diag.Say("To revert a stack that has SUCCEEDED, deploy its previous version."))
 	}
 	return ways
 }

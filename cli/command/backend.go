@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 )
@@ -76,7 +77,7 @@ func (inv *invocation) connectWith(ctx context.Context, g GlobalFlags) (*backend
 	if err != nil {
 		return nil, markIfModeNeeded(err)
 	}
-	b := newBackend(inv, listingOnce(inv.cmd, resume.Wrap(plane, func(message string) { inv.Streams.Notice("%s", message) })))
+	b := newBackend(inv, listingOnce(inv.cmd, resume.Wrap(plane, func(message diag.Text) { inv.Streams.Notice("%s", message) })))
 	can := b.plane.Capabilities()
 	if b.selector.Home, err = homeOf(ctx, b.plane, &g); err != nil {
 		b.close(&err)

@@ -254,7 +254,7 @@ func applyInstallation(ctx context.Context, host bootstrapHost, in *installer.In
 
 	// The bootstrap deploys directly, so the control plane has no record of this run. Slipway's messages suggest follow-up commands, and
 	// those need --direct too in order to find the run.
-	inv.mode = inv.mode.With("direct", " --direct")
+	inv.mode = inv.mode.With("direct")
 	b, err := inv.connectWith(ctx, g)
 	if err != nil {
 		return err

@@ -80,20 +80,19 @@ func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) er
 	case errors.Is(err, run.ErrEnded):
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "run_ended", Summary: "run " + h.RunID + " can't be cancelled any more", Detail: err.Error(),
-			Next: "`slipway runs show " + h.RunID + "` shows its result.",
-		}}
+		}}.WithNext(diag.Slipway("runs show", h.RunID), " shows its result.")
 	case err != nil:
 		return err
 	}
 	if h.Root != "" && h.Root != h.RunID {
 		defer b.Streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
-			"To cancel the whole deployment, run `slipway cancel %s`.", addrs.Title(h.Stack.Name), h.Root)
+			"To cancel the whole deployment, run %s.", addrs.Title(h.Stack.Name), diag.Slipway("cancel", h.Root))
 	}
 	if asJSON {
 		return views.WriteJSON(b.Streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
 	}
 	b.Streams.Text("Run %s is being cancelled. %s", h.RunID, whatCancellingDoes)
-	b.Streams.Notice("`slipway runs watch %s` shows the result.", h.RunID)
+	b.Streams.Notice("%s shows the result.", diag.Slipway("runs watch", h.RunID))
 	b.nameKeptWaits(ctx, h.RunID)
 	return nil
 }
@@ -103,32 +102,31 @@ const whatCancellingDoes = "It finishes its writes, and stops waiting for resour
 // nameKeptWaits names the operations that a cancelled run may not be able to stop, and the command that gives them up.
 func (b *backend) nameKeptWaits(ctx context.Context, runID string) {
 	open, _ := waits.Of(ctx, b.plane.Log(), runID) // The run is cancelled anyway, and its events have the same advice.
-	byStack := map[string][]waits.Wait{}
+	byStack := map[diag.Address][]waits.Wait{}
 	for _, w := range open {
 		onlyStabilizes := w.OnlyReads && w.Action != plan.ActionDelete
 		if onlyStabilizes || w.Leaves != "" {
 			continue
 		}
-		unlock := "`slipway force-unlock " + addrs.InCommand(addrs.Outermost(w.Stack)) + "`"
-		byStack[unlock] = append(byStack[unlock], w)
+		stack := diag.Address(addrs.Outermost(w.Stack).WholeAddress())
+		byStack[stack] = append(byStack[stack], w)
 	}
 
 	who := "you"
 	if b.plane.Capabilities().Reports != nil {
 		who = "an administrator"
 	}
-	for _, unlock := range slices.Sorted(maps.Keys(byStack)) {
-		b.Streams.Notice("%s", keptWaitsNotice(byStack[unlock], who, unlock))
+	for _, stack := range slices.Sorted(maps.Keys(byStack)) {
+		b.Streams.Notice("%s", keptWaitsNotice(byStack[stack], who, diag.Slipway("force-unlock").On(stack)))
 	}
 }
 
-func keptWaitsNotice(kept []waits.Wait, who, unlock string) string {
-	wayOut := who + " can give it up with " + unlock
+func keptWaitsNotice(kept []waits.Wait, who string, unlock diag.Command) diag.Text {
+	except := ""
 	if slices.ContainsFunc(kept, func(w waits.Wait) bool { return w.Action == plan.ActionDelete }) {
-		wayOut += ", except for a delete that Cloud Control has accepted"
+		except = ", except for a delete that Cloud Control has accepted"
 	}
-
-	return "The run may have to wait for " + waits.Describe(kept, waits.Wait.Name) + ". If that does not end, " + wayOut + "."
+	return diag.Sayf("The run may have to wait for %s. If that does not end, %s can give it up with %s%s.", waits.Describe(kept, waits.Wait.Name), who, unlock, except)
 }
 
 // recoverIfNoRun closes the interrupted runs that have changed no stack, if err says that the stack has no run. A deployment starts a run for

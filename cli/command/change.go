@@ -264,7 +264,7 @@ func (c *change) execute(ctx context.Context) error {
 		c.requests.Save(runID)
 	}
 	if reports := c.plane.Capabilities().Reports; reports != nil {
-		c.Streams.Notice("To see the run in a browser, run `slipway console %s`.", runID)
+		c.Streams.Notice("To see the run in a browser, run %s.", diag.Slipway("console", runID))
 		if link := reports.Link(runID); link != "" {
 			c.Streams.Notice("With access to Step Functions, you can also open %s", link)
 		}
@@ -320,7 +320,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 			Next:     "Review the plan above, then repeat the command with --yes.",
 		}
 		if refusal := planrisk.Refusal(planrisk.Unconsented(p.views)); refusal != nil {
-			d.Next += " That alone does not allow its loss of data. " + refusal[0].Next
+			d = d.WithNext(d.Next, " That alone does not allow its loss of data. ", refusal[0].NextText())
 		}
 		if !c.flags.JSON {
 			return diag.Diagnostics{d}
@@ -450,6 +450,7 @@ func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	if !explained && h.Failure != nil && h.Failure.Summary != "" {
 		f := h.Failure
 		d := diag.Diagnostic{Severity: diag.Error, Code: f.Code, Summary: f.Summary, Detail: f.Detail, LogicalID: f.LogicalID, Stack: h.Stack.Name}
+		d.Advised = f.Advised
 		if h.Result == runlog.ResultPartial {
 			d.Severity = diag.Warning // A partial result means that the run finished but skipped something, so this is only a warning.
 		}

@@ -80,7 +80,7 @@ func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []st
 	defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
 	server := console.New(b.plane, console.Options{
 		Address: listener.Addr().String(), Place: consoleLocation(inv.global), AllowActions: f.Actions,
-		Caller: caller(inv.Getenv), Reader: b.diagnosisReader(nil), CompleteCommands: inv.mode.Complete,
+		Caller: caller(inv.Getenv), Reader: b.diagnosisReader(nil), Complete: inv.mode.Complete,
 		NextLink: func(link string) { fmt.Fprintln(inv.Streams.Err, "Opened. For another browser:", link) },
 	})
 	if err := announceConsole(inv, server.Link(runID), !f.NoOpen); err != nil {

@@ -36,26 +36,27 @@ func (l *login) problem(ctx context.Context, err error) diag.Diagnostics {
 		return nil
 	}
 	d := ended.LoginProblem()
-	if l.unfinished != "" {
-		d.Next = l.unfinished
+	if l.unfinished.Plain != "" {
+		d = d.WithNext(l.unfinished)
 	}
 	return diag.Diagnostics{d}
 }
 
 // expiredCredentialsAdvice returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and
 // how to go forward and back. begun has the stacks whose deploys have begun, and have not succeeded.
-func expiredCredentialsAdvice(stacks []*assembly.Stack, begun []addrs.StackRef, runID string, c *change) string {
+func expiredCredentialsAdvice(stacks []*assembly.Stack, begun []addrs.StackRef, runID string, c *change) diag.Text {
 	if c.plane.Capabilities().Reports != nil {
-		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`, or stop it with `slipway cancel " + runID + "`."
+		return diag.Say("The control plane continues the run. Log in again, and follow it with ", diag.Slipway("runs watch", runID), ", or stop it with ",
+			diag.Slipway("cancel", runID), ".")
 	}
 
 	_, done, _ := c.words()
 	advice := subject(stacks) + " may be partly " + done + ", and still locked. The completed changes stay, and AWS finishes those in progress. "
 	if len(begun) == 0 {
-		return advice + "Log in again, and repeat the command. It recovers run " + runID + " and continues."
+		return diag.Say(advice, "Log in again, and repeat the command. It recovers run ", runID, " and continues.")
 	}
-	return advice + "Log in again. To go forward, repeat the command. To go back, or to finish a rollback that has begun, run `slipway rollback " +
-		addrs.InCommand(begun...) + "`. Either command first recovers run " + runID + "."
+	return diag.Say(advice, "Log in again. To go forward, repeat the command. To go back, or to finish a rollback that has begun, run ",
+		diag.Slipway("rollback").On(begun...), ". Either command first recovers run ", runID, ".")
 }
 
 // begunDeploys is a views.Renderer that lists the outermost stacks whose deploys have begun, and have not succeeded. It uses only events,

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // deployFlags are the flags of deploy and watch.
@@ -94,7 +96,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 	}
 	watching := f.Watch || inv.cmd.CalledAs() == "watch"
 	if flags.Changed("logs") && f.Logs && !watching {
-		inv.Streams.Notice("Only `slipway watch` shows logs. Follow them with `slipway logs --follow`.")
+		inv.Streams.Notice("Only %s shows logs. Follow them with %s.", diag.Slipway("watch"), diag.Slipway("logs").Flags("--follow"))
 	}
 	if !watching {
 		return deployOnce(ctx, inv, f, args, nil)

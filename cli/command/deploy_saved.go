@@ -24,7 +24,8 @@ import (
 // that it shows.
 func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []string) (err error) {
 	if decided := decidedByPlan(inv.cmd, args); decided != "" {
-		return usage("--plan and "+decided+" exclude each other", "The saved plan decides what is deployed and how. Pass this to `slipway plan` instead.")
+		return usage("--plan and "+decided+" exclude each other", "The saved plan decides what is deployed and how. Pass this to ",
+			diag.Slipway("plan"), " instead.")
 	}
 	if err := checkOnDrift(f.given.OnDrift, inv.cmd.Flags().Changed("on-drift")); err != nil {
 		return err
@@ -35,7 +36,7 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	}
 	// The flag may add a check. It must not add a revert that nobody has reviewed, or weaken what the plan says.
 	if given, saved := f.given.OnDrift, file.Options.OnDrift; given != "" && given != saved && (given == request.RevertDrift || saved != "") {
-		return usage("--plan and --on-drift="+given+" exclude each other", "The saved plan decides this. Pass the flag to `slipway plan` instead.")
+		return usage("--plan and --on-drift="+given+" exclude each other", "The saved plan decides this. Pass the flag to ", diag.Slipway("plan"), " instead.")
 	}
 	if err := file.CheckAccount(inv.global.Account); err != nil {
 		return err

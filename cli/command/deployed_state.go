@@ -145,8 +145,7 @@ func (b *backend) reportUndeployed(names []string, selected int) error {
 	case len(names) == selected:
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: codes.StackNotDeployed, Summary: "none of the selected stacks is deployed", Detail: locate.Abridged(names),
-			Next: "`slipway state list` shows the stacks that have been deployed.",
-		}}
+		}}.WithNext(diag.Slipway("state list"), " shows the stacks that have been deployed.")
 	case len(names) > 0:
 		b.Streams.Notice("Leaving out the stacks that are not deployed: %s.", locate.Abridged(names))
 	}

@@ -21,7 +21,8 @@ import (
 func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyFlags) (asm *assembly.Assembly, stacks []*assembly.Stack, err error) {
 	onlyNames := len(args) > 0 && !f.selection.All && !slices.ContainsFunc(args, isPattern)
 	if f.FromState && !onlyNames {
-		return nil, nil, usage("--from-state needs the names of stacks, without patterns and --all", "`slipway state list` shows the stacks that have been deployed.")
+		return nil, nil, usage("--from-state needs the names of stacks, without patterns and --all",
+			diag.Slipway("state list"), " shows the stacks that have been deployed.")
 	}
 	withApp := !f.FromState
 	if withApp && onlyNames {
@@ -129,8 +130,7 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 func notDeployed(ctx context.Context, b *backend, severity diag.Severity, ref addrs.StackRef, namesakes []addrs.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: severity, Code: "stack_not_deployed", Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, locate.DescribePlace(ref)),
-		Next: "`slipway state list` shows the stacks that have been deployed.",
-	}
+	}.WithNext(diag.Slipway("state list"), " shows the stacks that have been deployed.")
 	if len(namesakes) > 0 {
 		d.Detail = "a stack with that name is deployed in " + locate.DescribePlace(namesakes[0])
 		d.Next = stackgroup.ReadData(ctx, locate.StatesOf(b.plane), namesakes[0]).Sentence() +

@@ -116,7 +116,7 @@ func (c *change) noticePendingApproval(ctx context.Context, runID string) bool {
 			c.noticeEarlierRun(h)
 			return false
 		case err == nil && h.Waiting.Kind() == runlog.ForApproval:
-			c.Streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`.", runID, runID)
+			c.Streams.Notice("Run %s needs an approval. An approver can run %s.", runID, diag.Slipway("runs approve", runID))
 			return true
 		}
 		if err != nil || h.Waiting != nil || !c.Clock.Now().Before(deadline) || c.Clock.Sleep(ctx, approvalPoll) != nil {
@@ -137,6 +137,6 @@ func (c *change) detached(ctx context.Context, runID string) error {
 		return views.WriteJSON(c.Streams.Out, doc)
 	}
 	c.Streams.Text("Started run %s.", runID)
-	c.Streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)
+	c.Streams.Notice("Follow it with %s, or stop it with %s.", diag.Slipway("runs watch", runID), diag.Slipway("cancel", runID))
 	return nil
 }

@@ -130,7 +130,10 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 // diagnosis repeats these flags in the commands that it suggests. pause is nil for the console, whose page asks again by itself.
 func (b *backend) diagnosisReader(pause diagnosis.Pause) diagnosis.Reader {
 	r := diagnosis.Reader{Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
-	r.WithRequest = b.requests.CompleteCommand
+	r.WithRequest = func(runID, line string) (string, bool) {
+		completed, known := b.requests.CompleteCommand(runID, diag.Say("`" + line + "`").WithSpelled().Advised[0].Command)
+		return completed.Line(), known
+	}
 	if b.evidence != nil {
 		r.Fetch = b.evidence(*b.global, pause).Remembering(b.Clock)
 	}
@@ -174,7 +177,7 @@ func subjectToDiagnose(ctx context.Context, b *backend, args []string) (string, 
 // failedRunOf returns the first run of a rollout that failed, because the later ones only revert it. If none has failed, it returns the
 // last run.
 func failedRunOf(ctx context.Context, b *backend, r *views.RolloutDocument) (string, error) {
-	next := "`slipway runs show " + r.ID + "` shows the rollout's status, and the cause if it has failed."
+	next := diag.Say(diag.Slipway("runs show", r.ID), " shows the rollout's status, and the cause if it has failed.")
 
 	var last string
 	for _, id := range runsOfRollout(r) {
@@ -219,9 +222,9 @@ func runToDiagnose(ctx context.Context, b *backend, word string) (string, error)
 func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failures []runlog.Event) {
 	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
-		command := "`slipway rehearse " + addrs.InCommand(audit.Stacks(root.Audit)...) + "`"
+		command := diag.Slipway("rehearse").On(audit.Stacks(root.Audit)...)
 		if failures[i].Stack != "" {
-			command = "`slipway rehearse " + addrs.InCommand(addrs.Outermost(runlog.StackOf(failures[i]))) + "`"
+			command = diag.Slipway("rehearse").On(addrs.Outermost(runlog.StackOf(failures[i])))
 		}
 		defer pr.Streams.Notice("To find all missing permissions at once, run %s.", command)
 	}
@@ -240,6 +243,6 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 	reader.AddEvidence(ctx, causes)
 	pr.Streams.Evidence(causes)
 	if withheld {
-		pr.Streams.Notice("The log of a handler that has received a secret is not printed. To read it, run `slipway diagnose %s`.", root.RunID)
+		pr.Streams.Notice("The log of a handler that has received a secret is not printed. To read it, run %s.", diag.Slipway("diagnose", root.RunID))
 	}
 }

@@ -51,7 +51,7 @@ func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctor
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), inv.global.Plane)
 	if errors.Is(err, descriptor.ErrNoPlane) {
 		return nil, refusal("control_plane_not_found", "there is no control plane "+inv.global.Plane+" in "+cfg.Region,
-			"Pass --plane-region, or install one with `slipway bootstrap`.")
+			"Pass --plane-region, or install one with ", diag.Slipway("bootstrap"), ".")
 	}
 	if err != nil {
 		return nil, err

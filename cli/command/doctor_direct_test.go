@@ -3,7 +3,7 @@
 package command
 
 import (
-	"slices"
+	"reflect"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
@@ -13,10 +13,10 @@ func TestDirectNeedsNoControlPlane(t *testing.T) {
 	bucket := finding.Check{Name: "state bucket", Verdict: finding.Warning}
 	found := finding.Check{Name: "control plane", Verdict: finding.OK}
 	warning := finding.Check{Name: "control plane", Verdict: finding.Warning}
-	if got := withoutAbsentControlPlane([]finding.Check{bucket, warning}); !slices.Equal(got, []finding.Check{bucket}) {
+	if got := withoutAbsentControlPlane([]finding.Check{bucket, warning}); !reflect.DeepEqual(got, []finding.Check{bucket}) {
 		t.Errorf("without a control plane, the checks are %v", got)
 	}
-	if got := withoutAbsentControlPlane([]finding.Check{found, warning}); !slices.Equal(got, []finding.Check{found, warning}) {
+	if got := withoutAbsentControlPlane([]finding.Check{found, warning}); !reflect.DeepEqual(got, []finding.Check{found, warning}) {
 		t.Errorf("with an outdated control plane, the checks are %v", got)
 	}
 }

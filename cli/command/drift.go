@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -179,7 +180,8 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 	case len(stacks) == 0:
 		return nil, refusal("stack_not_deployed", "no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !several:
-		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks or their Stage. `slipway state list` shows them.")
+		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)),
+			"Name the stacks or their Stage. ", diag.Slipway("state list"), " shows them.")
 	case f.All && changes:
 		return stacks, b.addresses.RefuseSeveralStages(stacks)
 	}
@@ -201,7 +203,8 @@ func stacksOfPreview(ctx context.Context, b *backend, name string) ([]*assembly.
 	if stacks, err = b.selector.FilterOfScope().Choose(stacks); err != nil || len(stacks) > 0 {
 		return stacks, err
 	}
-	return nil, refusal("stack_not_deployed", "preview "+name+" has no stacks"+b.selector.Scope.String(), "`slipway gc --previews` lists the previews.")
+	return nil, refusal("stack_not_deployed", "preview "+name+" has no stacks"+b.selector.Scope.String(),
+		diag.Slipway("gc").Flags("--previews"), " lists the previews.")
 }
 
 // checkDrift checks, accepts or reverts the drift of stacks. mayBeAbsent is true if some were selected without knowing that they are deployed.

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // exportFlags are the flags of export.
@@ -50,5 +51,5 @@ func runExport(ctx context.Context, inv *invocation, f *exportFlags, args []stri
 		question = "Keep these with Slipway?"
 		outcome = ""
 	}
-	return handOver(ctx, inv, f.ownershipFlags, args, taskCall{command: tasks.Export, input: f.handover, outcome: outcome}, question)
+	return handOver(ctx, inv, f.ownershipFlags, args, taskCall{command: tasks.Export, input: f.handover, outcome: diag.Say(outcome)}, question)
 }

@@ -77,7 +77,7 @@ type login struct {
 	// instead, if it is set, is called in place of end.
 	instead atomic.Pointer[context.CancelCauseFunc]
 	// unfinished is the advice to print if the credentials expire while the command is showing a run's progress.
-	unfinished string
+	unfinished diag.Text
 	// credentials has the credentials of each profile, by name.
 	credentials sync.Map
 	// connections has the HTTP client of each profile, so that the watch command reuses connections between deploys.
@@ -244,11 +244,11 @@ func grouped(fs *pflag.FlagSet, heading string, add func(*pflag.FlagSet)) {
 }
 
 // usage returns the error for an invalid command line.
-func usage(summary, next string) error { return refusal("invalid_usage", summary, next) }
+func usage(summary string, next ...any) error { return refusal("invalid_usage", summary, next...) }
 
-// refusal returns the error of a command that can't do what was asked.
-func refusal(code, summary, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Next: next}}
+// refusal returns the error of a command that can't do what was asked. next has the parts of diag.Say.
+func refusal(code, summary string, next ...any) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary}}.WithNext(next...)
 }
 
 // noArguments returns an error if the command has positional arguments.

@@ -39,7 +39,7 @@ func (c *change) follow(ctx context.Context, command *resume.Command, runID stri
 		return problem
 	}
 	if problem == nil {
-		c.global.login.unfinished = ""
+		c.global.login.unfinished = diag.Text{}
 		var reverted []*assembly.Stack
 		if reverted, problem = command.RollBack(ctx, end.root); problem == nil && len(reverted) > 0 {
 			c.Streams.Notice("The changes of %s from before the interruption were rolled back too.", subject(reverted))
@@ -93,7 +93,7 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	if errors.Is(err, ErrInterrupted) {
 		c.Streams.Notice("Interrupted: no longer waiting for run %s.", runID)
 		if plane.Capabilities().Reports != nil {
-			c.Streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
+			c.Streams.Notice("The control plane continues it. Follow it with %s.", diag.Slipway("runs watch", runID))
 		} else {
 			c.Streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
 		}

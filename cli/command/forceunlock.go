@@ -54,8 +54,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "the callers of a control plane can't remove a lock",
 			Detail: "it is in the control plane's state bucket",
-			Next:   "An administrator can run `slipway force-unlock " + addrs.InCommand(named) + " --direct`.",
-		}}
+		}}.WithNext("An administrator can run ", diag.Slipway("force-unlock").On(named).Flags("--direct"), ".")
 	}
 
 	states := locate.StatesOf(b.plane)
@@ -80,8 +79,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 			Code:     "stack_not_locked",
 			Summary:  fmt.Sprintf("stack %q is not locked", stack),
 			Detail:   "there is no lock of that name" + b.selector.Scope.String(),
-			Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
-		}}
+		}}.WithNext("Check the name: ", diag.Slipway("state list"), " shows the stacks and their locks.")
 	}
 	where := locate.Scope{Region: locks[0].Region}
 	if locks[0].Account != states.Account() || b.selector.Scope.Account != "" {

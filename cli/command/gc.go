@@ -222,8 +222,8 @@ func unregisteredBucket(found unused.Found) diag.Diagnostics {
 			return diag.Diagnostics{{
 				Severity: diag.Warning, Code: "state_bucket_not_registered", Summary: "the state bucket " + b.Name + " is not registered in its asset storage",
 				Detail: "gc reads only its own state bucket and the registered ones, and may delete the assets of any other",
-				Next:   "Run `slipway bootstrap --direct --assets=false --state-bucket NAME` for this bucket, and for every other state bucket of the account.",
-			}}
+			}}.WithNext("Run ", diag.Slipway("bootstrap").Flags("--direct", "--assets=false").Option("--state-bucket", "NAME"),
+				" for this bucket, and for every other state bucket of the account.")
 		}
 	}
 	return nil

@@ -21,7 +21,8 @@ import (
 // the others.
 func collectPreviews(ctx context.Context, b *backend, f gcFlags) error {
 	if f.Delete && b.plane.Capabilities().Reports != nil {
-		return refusal("unsupported_in_mode", "a control plane destroys its expired previews itself", "To destroy one now, run `slipway destroy --group NAME`.")
+		return refusal("unsupported_in_mode", "a control plane destroys its expired previews itself",
+			"To destroy one now, run ", diag.Slipway("destroy").Option("--group", "NAME"), ".")
 	}
 	if err := b.awaitSetupChecks(ctx); err != nil {
 		return err

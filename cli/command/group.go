@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -54,7 +55,7 @@ func resolveGroup(given option.Given, fs *pflag.FlagSet, app *cdkapp.Flags, whol
 
 func pruneNeedsWholeApp() error {
 	return usage("--prune needs all stacks of the app",
-		"Pass --all, or '**' if the app has Stages, and name no stack. Or leave out --prune, and remove a stack with `slipway destroy STACK`.")
+		"Pass --all, or '**' if the app has Stages, and name no stack. Or leave out --prune, and remove a stack with ", diag.Slipway("destroy", "STACK"), ".")
 }
 
 // checkPrunesWholeApp refuses --prune with an exclusion, because it would still destroy the stacks that have left an excluded Stage. The
@@ -115,9 +116,9 @@ func (b *backend) reportExpiry(ctx context.Context, group stackgroup.Spec) {
 		b.Streams.Notice("The expiry of preview %s can't be read: %v", group.Name, err)
 	case len(found) == 1 && found[0].Preview:
 		b.reports.Expires = found[0].Expires
-		then := "The control plane then destroys it."
+		then := diag.Say("The control plane then destroys it.")
 		if found[0].Plane == "" {
-			then = "`slipway gc --previews --delete` then destroys it."
+			then = diag.Say(diag.Slipway("gc").Flags("--previews", "--delete"), " then destroys it.")
 		}
 		b.Streams.Notice("Preview %s expires at %s. %s", group.Name, expiryText(found[0]), then)
 	}

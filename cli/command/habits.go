@@ -85,8 +85,7 @@ func writeOutputs(outcomes []views.Outcome, path string) error {
 	if err := saveJSON(path, all); err != nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "file_not_written", Summary: "the outputs could not be written", Detail: err.Error(),
-			Next: "The stacks are deployed. `slipway outputs STACK` prints their outputs.",
-		}}
+		}}.WithNext("The stacks are deployed. ", diag.Slipway("outputs", "STACK"), " prints their outputs.")
 	}
 	return nil
 }

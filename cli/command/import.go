@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -105,7 +106,7 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 		err = cmp.Or(err, resources.Add(pair))
 	}
 	if err != nil {
-		return t, "", usage(err.Error(), "`slipway import --help` has examples.")
+		return t, "", usage(err.Error(), diag.Slipway("import").Flags("--help"), " has examples.")
 	}
 	return taskCall{command: tasks.Import, input: tasks.ImportInput{Resources: resources, Tags: tags, ByName: f.Auto || !selects}}, "Import these?", nil
 }

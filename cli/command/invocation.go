@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/pkg/lib/activity"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // invocation is one command line. Its method prepare completes it before the command starts.
@@ -102,8 +103,8 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	if inv.Streams.InTerminal {
 		global.login.ask = func(question string) (string, error) { return inv.Streams.AskText(cmd.Context(), question) }
 	}
-	inv.Streams.CompleteCommands = func(message string) string {
-		return inv.mode.Complete(suggest.RequestOf(cmd).Complete(cmd.Root(), message))
+	inv.Streams.Complete = func(advised diag.Command) diag.Command {
+		return inv.mode.Complete(suggest.RequestOf(cmd).Complete(cmd.Root(), advised))
 	}
 	if err := global.cdk.line.Refusal; err != nil {
 		return err

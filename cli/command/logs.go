@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -200,23 +199,23 @@ func unreadableLogs(p functionlogs.Problem) diag.Diagnostic {
 			"A role must allow you sts:AssumeRole and sts:TagSession."
 	}
 	if grant, ok := errors.AsType[*functionlogs.GrantError](p.Err); ok {
-		d.Next = "Ask an administrator of account " + p.Stack.Account + " to run `" + grant.Command + logPrefixFlags(p) + "` there. " +
-			"Every reader of that account can then read these logs. Your own credentials can read them instead: " + d.Next
+		d = d.WithNext("Ask an administrator of account ", p.Stack.Account, " to run ", grant.Command.Option("--log-prefix", logPrefixes(p)...),
+			" there. Every reader of that account can then read these logs. Your own credentials can read them instead: ", d.Next)
 	}
 	return d
 }
 
-// logPrefixFlags returns the flags that let the read-only role read the log groups of a problem. A generated name is cut off after the
+// logPrefixes returns the prefixes that let the read-only role read the log groups of a problem. A generated name is cut off after the
 // stack's name, so that the stack's later log groups are covered too.
-func logPrefixFlags(p functionlogs.Problem) string {
-	var flags []string
+func logPrefixes(p functionlogs.Problem) []string {
+	var prefixes []string
 	for _, group := range p.Groups {
 		if before, _, generated := strings.Cut(group, p.Stack.Name+"-"); generated {
 			group = before + p.Stack.Name + "-"
 		}
-		flags = append(flags, " --log-prefix "+suggest.ForShell(group))
+		prefixes = append(prefixes, group)
 	}
-	return strings.Join(collections.SortUnique(flags), "")
+	return collections.SortUnique(prefixes)
 }
 
 // sinceLayouts are the forms of a time for --since, after a space between the date and the time has been replaced by a T.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
@@ -51,7 +52,7 @@ func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address 
 		return sources, err
 	}
 	return nil, refusal("resource_not_found", fmt.Sprintf("%q is not a deployed stack, construct or resource", address),
-		"`slipway state list` shows the stacks, and `slipway state show STACK` shows the resources of one.")
+		diag.Slipway("state list"), " shows the stacks, and ", diag.Slipway("state show", "STACK"), " shows the resources of one.")
 }
 
 // sourcesIn returns all resources of some stacks and their nested stacks. It adds the states that it reads to states.

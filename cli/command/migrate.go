@@ -81,7 +81,7 @@ func migration(in tasks.HandoverInput) (_ taskCall, question string) {
 		return taskCall{command: tasks.Migrate, input: in}, "Leave these with CloudFormation?"
 	}
 	const outcome = "Slipway now manages the stack, and its CloudFormation stack is deleted."
-	return taskCall{command: tasks.Migrate, input: in, outcome: outcome}, "Migrate these, and delete the stack in CloudFormation?"
+	return taskCall{command: tasks.Migrate, input: in, outcome: diag.Say(outcome)}, "Migrate these, and delete the stack in CloudFormation?"
 }
 
 func checkMigration(ctx context.Context, inv *invocation, patterns []string, share string) error {
@@ -121,6 +121,6 @@ func printMigrationCheck(ctx context.Context, inv *invocation, checked []tasks.C
 	direct := !served && adviseDirect(ctx, inv)
 	inv.Streams.MigrationCheck(checked)
 	if direct && slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict == tasks.VerdictReady }) {
-		inv.Streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --direct`.")
+		inv.Streams.Notice("If you have not used Slipway in this account and region, first run %s.", diag.Slipway("bootstrap").Flags("--direct"))
 	}
 }

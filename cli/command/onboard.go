@@ -159,7 +159,8 @@ func (f *onboardFlags) complete(g GlobalFlags) error {
 	case f.DeleteAssets && !f.Destroy:
 		return usage("--delete-assets needs --destroy", "")
 	case f.Destroy && f.ReadOnly.Requested():
-		return usage("--destroy can't be combined with --reader or --log-prefix", "`slipway onboard --reader none` deletes only the read-only role.")
+		return usage("--destroy can't be combined with --reader or --log-prefix", diag.Slipway("onboard").Option("--reader", "none"),
+			" deletes only the read-only role.")
 	case f.AssetsOnly && (strings.Join(forRole, "") != "" || f.ReadOnly.Requested()):
 		return usage("--assets-only can't be combined with the flags that configure the role", "Leave out --assets-only to create the role too.")
 	}
@@ -299,7 +300,7 @@ func printOnboarded(streams *views.Streams, doc views.OnboardDocument, role *onb
 	}
 	streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
 		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. With that account's credentials, "+
-		"`slipway policy show` prints the file and `slipway policy put FILE` replaces it.", layout.PolicyKey, role.PlaneAccount)
+		"%s prints the file and %s replaces it.", layout.PolicyKey, role.PlaneAccount, diag.Slipway("policy show"), diag.Slipway("policy put", "FILE"))
 	return views.WriteJSON(streams.Out, doc.Rule)
 }
 
@@ -317,6 +318,5 @@ func roleNameWarning(role *onboarding.Role) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "role_name_not_allowed", Summary: "the control plane may not be allowed to assume " + role.ARN,
 		Detail: "its parameter ExecutionRoleNames must match the role's path and name, and the default is " + planePath + onboarding.RoleNamePrefix + "*",
-		Next:   "After you have added the rule, `slipway doctor` in the control plane's account checks this.",
-	}}
+	}}.WithNext("After you have added the rule, ", diag.Slipway("doctor"), " in the control plane's account checks this.")
 }

@@ -144,7 +144,7 @@ func findControlPlane(ctx context.Context, g GlobalFlags) error {
 // to them. It reports whether they will run with --direct.
 func adviseDirect(ctx context.Context, inv *invocation) bool {
 	if inv.modeUnset && hasNoControlPlane(ctx, *inv.global) {
-		inv.mode = inv.mode.With("direct", " --direct")
+		inv.mode = inv.mode.With("direct")
 		return true
 	}
 	return inv.global.Direct

@@ -108,6 +108,6 @@ func noControlPlane(cause error, why string) error {
 		Code:     "control_plane_not_found",
 		Summary:  "no control plane was found",
 		Detail:   why + "; without --direct or --local, commands run in a control plane in your AWS account",
-		Next:     "Add --direct to deploy to AWS with your own credentials, or --local (or set SLIPWAY_LOCAL=1) to use the simulated AWS, which needs no account. `slipway bootstrap` installs a control plane.",
-	}}}
+	}}.WithNext("Add --direct to deploy to AWS with your own credentials, or --local (or set SLIPWAY_LOCAL=1) to use the simulated AWS, which needs no account. ",
+		diag.Slipway("bootstrap"), " installs a control plane.")}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
@@ -68,7 +69,8 @@ func runOrphan(ctx context.Context, inv *invocation, f *ownershipFlags, args []s
 func splitOrphanArguments(b *backend, asm *assembly.Assembly, args []string) (stack, resources []string, _ error) {
 	_, _, notAStack := assembly.Select(asm, args[:1], b.selector.WithDefaultEnvironment(assembly.SelectOptions{}))
 	if notAStack == nil && len(args) == 1 {
-		return nil, nil, usage(args[0]+" is a stack, and no resource of it is named", "Add the resources. `slipway state rm STACK` removes the state of a whole stack.")
+		return nil, nil, usage(args[0]+" is a stack, and no resource of it is named",
+			"Add the resources. ", diag.Slipway("state rm", "STACK"), " removes the state of a whole stack.")
 	}
 	owner := stackOfPath(asm, args[0])
 	if notAStack == nil || owner == nil {

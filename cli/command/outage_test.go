@@ -133,7 +133,7 @@ func TestExpiredKeysNameBothWaysOutOfTheDeploysThatHaveBegun(t *testing.T) {
 	c := &change{backend: &backend{plane: planeWithoutCapabilities{}}, command: runlog.CommandDeploy}
 	advice := expiredCredentialsAdvice([]*assembly.Stack{{Name: "Data"}, {Name: "Web"}, {Name: "Later"}}, begun.stacks, "RUN", c)
 
-	clitest.Output(t, advice).Has("To go forward, repeat the command.", "`slipway rollback 111122223333/eu-west-1/Web`")
+	clitest.Output(t, advice.Plain).Has("To go forward, repeat the command.", "`slipway rollback 111122223333/eu-west-1/Web`")
 }
 
 type planeWithoutCapabilities struct{ plane.Plane }

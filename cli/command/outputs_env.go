@@ -73,19 +73,19 @@ func envValue(name string, v any) (quoted string, written bool, warning diag.Dia
 			Next: "Output the name or ARN of the secret instead, and let your code read the value.",
 		}}
 	}
-	const next = "`slipway outputs --json` prints the exact value."
+	next := diag.Say(diag.Slipway("outputs").Flags("--json"), " prints the exact value.")
 	quoted, fidelity := quoteForEnv(text)
 	switch fidelity {
 	case readNowhere:
 		warning = diag.Diagnostics{{
 			Severity: diag.Warning, Code: "output_unquotable", Summary: "output " + name + " is left out",
-			Detail: "a .env file can't safely hold its control characters, or its combination of quotes and line breaks", Next: next,
-		}}
+			Detail: "a .env file can't safely hold its control characters, or its combination of quotes and line breaks",
+		}}.WithNext(next)
 	case readOnlyByShell:
 		warning = diag.Diagnostics{{
 			Severity: diag.Warning, Code: "output_quoted_for_shell", Summary: "output " + name + " is quoted for sh",
-			Detail: "a dotenv library may read its quotes or backslashes differently, or expand what follows a $", Next: next,
-		}}
+			Detail: "a dotenv library may read its quotes or backslashes differently, or expand what follows a $",
+		}}.WithNext(next)
 	case readEverywhere:
 	}
 	return quoted, fidelity != readNowhere, warning

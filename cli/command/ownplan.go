@@ -81,5 +81,5 @@ func (c *change) awaitTurn(ctx context.Context, runID string) (detached bool) {
 }
 
 func (c *change) noticeEarlierRun(h runlog.Header) {
-	c.Streams.Notice("Run %s waits, because %s. It is planned afterwards, and may then need an approval.", h.RunID, h.Waiting.Reason)
+	c.Streams.Notice("Run %s waits, because %s. It is planned afterwards, and may then need an approval.", h.RunID, h.Waiting.Advised.Of(h.Waiting.Reason))
 }

@@ -141,7 +141,7 @@ func fromCodePipeline(path string, body []byte) (parameters []byte, tags map[str
 	if json.Unmarshal(body, &file) == nil && bytes.HasPrefix(file["Parameters"], []byte("{")) && !slices.ContainsFunc(slices.Collect(maps.Keys(file)), otherKey) {
 		if file["StackPolicy"] != nil {
 			return nil, nil, refusal("invalid_parameters_file", "the parameters file "+path+" has a StackPolicy, which Slipway can't enforce",
-				"Remove it, and protect the resources with a plan policy. `slipway plan --help` describes --policy.")
+				"Remove it, and protect the resources with a plan policy. ", diag.Slipway("plan").Flags("--help"), " describes --policy.")
 		}
 		if file["Tags"] != nil && json.Unmarshal(file["Tags"], &tags) != nil {
 			return nil, nil, refusal("invalid_parameters_file", "the Tags in the parameters file "+path+" are not an object of strings",

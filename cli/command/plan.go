@@ -127,7 +127,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 	}
 	if f.Out != "" {
 		inv.requests.SavePlan(file)
-		inv.Streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", f.Out, file.Assembly)
+		inv.Streams.Notice("%s deploys this, from the assembly in %s.", diag.Slipway("deploy").Option("--plan", f.Out), file.Assembly)
 	} else if !inv.json {
 		inv.Streams.Notice("This plan is not saved. To save it for a later deploy, pass --out FILE.")
 	}

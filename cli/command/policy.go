@@ -148,8 +148,7 @@ func readAdmissionPolicy(ctx context.Context, path string) ([]byte, error) {
 	if err != nil {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: "file_unreadable", Summary: path + " can't be read", Detail: err.Error(),
-			Next: "`slipway policy show` prints the stored policy.",
-		}}
+		}}.WithNext(diag.Slipway("policy show"), " prints the stored policy.")
 	}
 	return body, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -99,9 +100,9 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 
 // pathToExplain returns the error for a construct path. The policy does not match paths, because a caller can choose any.
 func pathToExplain(stack addrs.Stack) error {
-	next := "`slipway state list` prints the names of the deployed stacks."
+	next := diag.Say(diag.Slipway("state list"), " prints the names of the deployed stacks.")
 	if name := stack.DefaultName(); name != stack.Name {
-		next = "Its name is " + name + ", unless the app sets stackName."
+		next = diag.Say("Its name is ", name, ", unless the app sets stackName.")
 	}
 	return usage("policy explain needs a stack's name, and "+stack.Name+" is a construct path", next)
 }

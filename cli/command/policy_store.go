@@ -187,8 +187,7 @@ func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "admission_policy_changed", Summary: "nothing was stored",
 		Detail: "somebody else has changed " + p.location + " since the command read it",
-		Next:   "Get their version with `slipway policy show`, and apply your changes to that.",
-	}}
+	}}.WithNext("Get their version with ", diag.Slipway("policy show"), ", and apply your changes to that.")
 }
 
 // errorsOf returns the diagnostics that are errors.

@@ -87,8 +87,7 @@ func (p readOnlyPlane) Wait(ctx context.Context, runID string) (runlog.Header, e
 			return h, diag.Diagnostics{{
 				Severity: diag.Error, Code: "interrupted", Summary: "the run was interrupted",
 				Detail: "its process has ended, and the state may lack what it has created, changed or deleted",
-				Next:   "Run its command again, or recover it with `slipway cancel " + runID + "`.",
-			}}
+			}}.WithNext("Run its command again, or recover it with ", diag.Slipway("cancel", runID), ".")
 		}
 		if err := (clock.Real{}).Sleep(ctx, deadCheck); err != nil {
 			return h, err

@@ -13,12 +13,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/appmoves"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -97,9 +96,9 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		in.Context = stackgroup.ContextDigest(values)
 	}
 	moved := false
-	complete := b.Streams.CompleteCommands
-	b.Streams.CompleteCommands = func(message string) string {
-		return complete(f.completeRefactors(message, args, moved))
+	complete := b.Streams.Complete
+	b.Streams.Complete = func(advised diag.Command) diag.Command {
+		return complete(f.completeRefactor(advised, args, moved))
 	}
 	w := b.Streams.Out
 	if f.task.JSON {
@@ -109,7 +108,7 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	if f.Write {
 		report, err = writeMoves(ctx, b, d, in, f.task, len(args) == 0, w)
 		if !onlyCreates(report) { // The list would have every stateful resource of a Stage that was never deployed.
-			printRemaining(w, d.named(report), b.Streams.CompleteCommands)
+			printRemaining(w, d.named(report), b.Streams.Complete)
 		}
 		return err
 	}
@@ -122,50 +121,47 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		return d.printEdits(w, r)
 	})
 	moved = err == nil && !f.task.DryRun
-	printRemaining(w, d.named(report), b.Streams.CompleteCommands)
+	printRemaining(w, d.named(report), b.Streams.Complete)
 	return err
 }
 
-// completeRefactors adds the arguments of this refactor to each one that a message suggests. One with --write=false gets no --write.
-func (f *refactorFlags) completeRefactors(message string, stacks []string, moved bool) string {
-	const command = "`slipway refactor"
-	inState := *f
-	inState.Write = false
-
-	replacements := []string{command + " --write=false", command + inState.repeated(stacks, moved)}
-	if f.Write {
-		replacements = append(replacements, command+" --write", command+f.repeated(stacks, moved))
+// completeRefactor puts the arguments of this refactor before those of an advised one. One with --write=false gets no --write.
+func (f *refactorFlags) completeRefactor(advised diag.Command, stacks []string, moved bool) diag.Command {
+	if advised.Path != "refactor" {
+		return advised
 	}
-	return strings.NewReplacer(append(replacements, command, command+f.repeated(stacks, moved))...).Replace(message)
+
+	like := *f
+	if value, _ := advised.Lookup("--write"); value == "false" {
+		like.Write = false
+	}
+	own := slices.DeleteFunc(slices.Clone(advised.Args), func(arg diag.Arg) bool {
+		return arg.Flag == "--write=false" || (arg.Flag == "--write" && like.Write)
+	})
+	return like.repeated(stacks, moved).Append(own...)
 }
 
-// repeated returns the arguments of this refactor that a suggested one needs too, each after a space. It needs the moves unless they have
-// been made.
-func (f *refactorFlags) repeated(stacks []string, moved bool) string {
-	words := slices.Clone(stacks)
-	add := func(flag string, values ...string) {
-		for _, value := range values {
-			words = append(words, flag, value)
-		}
-	}
-	add("--additional-stack-name", f.Additional...)
-	add("--ignore-stack", f.Ignored...)
+// repeated returns this refactor with the arguments that an advised one needs too. It needs the moves unless they have been made.
+func (f *refactorFlags) repeated(stacks []string, moved bool) diag.Command {
+	command := diag.Slipway("refactor", stacks...).Option("--additional-stack-name", f.Additional...).Option("--ignore-stack", f.Ignored...)
 	if f.Write {
-		words = append(words, "--write")
+		command = command.Flags("--write")
 	}
 	if f.OnlyMapped {
-		words = append(words, "--only-mapped")
+		command = command.Flags("--only-mapped")
 	}
-	if !moved {
-		add("--move", f.Moves...)
+	if moved {
+		return command
 	}
-	if !moved && f.File != "" {
-		add("--override-file", f.File)
+
+	command = command.Option("--move", f.Moves...)
+	if f.File != "" {
+		command = command.Option("--override-file", f.File)
 	}
-	if !moved && f.Revert {
-		words = append(words, "--revert")
+	if f.Revert {
+		command = command.Flags("--revert")
 	}
-	return strings.Join(collections.Map(words, func(word string) string { return " " + suggest.ForShell(word) }), "")
+	return command
 }
 
 // input returns the moves that the flags name.
@@ -207,7 +203,8 @@ func (f *refactorFlags) input(ctx context.Context) (in tasks.RefactorInput, err 
 
 func checkMove(pair string) error {
 	if _, err := parseMove(pair); err != nil {
-		return usage(err.Error(), "Give each side as a stack, as STACK.ID, or as a construct path that `slipway diff` shows. FROM must be deployed, and TO must be in the app.")
+		return usage(err.Error(), "Give each side as a stack, as STACK.ID, or as a construct path that ",
+			diag.Slipway("diff"), " shows. FROM must be deployed, and TO must be in the app.")
 	}
 	return nil
 }

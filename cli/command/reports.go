@@ -124,7 +124,8 @@ var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{
 func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error) {
 	detach, _ := cmd.Flags().GetBool("detach")
 	if detach && r.junit+r.trace != "" {
-		return usage("--junit and --trace can't be written if the command returns before the run ends", "Leave out --detach, or give them to `slipway runs watch RUN`.")
+		return usage("--junit and --trace can't be written if the command returns before the run ends",
+			"Leave out --detach, or give them to ", diag.Slipway("runs watch", "RUN"), ".")
 	}
 	if r.markdownValues && r.markdown == "" {
 		return usage("--markdown-values needs --markdown", "Name the file with --markdown FILE.")
@@ -174,24 +175,24 @@ func (r *reports) write(ctx context.Context, streams *views.Streams, code int) i
 	if !r.wanted {
 		return code
 	}
-	tell := func(severity diag.Severity, what, next string, err error) {
+	tell := func(severity diag.Severity, what string, err error, next ...any) {
 		if err != nil {
-			streams.Diagnostics(diag.Diagnostics{{Severity: severity, Code: "report_not_written", Summary: what, Detail: err.Error(), Next: next}})
+			streams.Diagnostics(diag.Diagnostics{{Severity: severity, Code: "report_not_written", Summary: what, Detail: err.Error()}}.WithNext(next...))
 		}
 	}
 	for path, file := range r.files {
 		if err := errors.Join(r.writeFile(path, file), file.Close()); err != nil {
-			tell(diag.Error, "the report "+path+" could not be written", "", err)
+			tell(diag.Error, "the report "+path+" could not be written", err)
 			code = cmp.Or(code, ExitFailed)
 		}
 	}
 	if r.collector != nil && r.Run.RunID != "" {
 		err := r.collector.Send(context.WithoutCancel(ctx), r.Trace(r.tracing))
-		tell(diag.Warning, "the trace could not be sent", "`slipway runs watch "+r.Run.RunID+" --trace URL` sends it again.", err)
+		tell(diag.Warning, "the trace could not be sent", err, diag.Slipway("runs watch", r.Run.RunID).Option("--trace", "URL"), " sends it again.")
 	}
 	if r.runner != nil {
 		r.Annotations(r.runner, r.checkout)
-		tell(diag.Warning, "the job's summary could not be written", "", r.appendSummary())
+		tell(diag.Warning, "the job's summary could not be written", r.appendSummary())
 	}
 	return code
 }

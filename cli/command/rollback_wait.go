@@ -15,7 +15,7 @@ func (c *change) awaitLock(ctx context.Context, runID string) {
 			return
 		}
 		if h.Waiting.Kind() == runlog.ForLock {
-			c.Streams.Notice("Waiting for up to %s, because %s.", c.options.LockTimeout, h.Waiting.Reason)
+			c.Streams.Notice("Waiting for up to %s, because %s.", c.options.LockTimeout, h.Waiting.Advised.Of(h.Waiting.Reason))
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 )
@@ -70,13 +71,14 @@ func findRollout(ctx context.Context, p plane.Plane, word string) (string, error
 	if word == "latest" && len(ids) > 0 {
 		id, err := latestRollout(ctx, p, ids)
 		if id == "" && err == nil {
-			err = refusal("rollout_not_found", "none of the apps that your admission rules cover has a rollout", "`slipway rollout list` shows all rollouts.")
+			err = refusal("rollout_not_found", "none of the apps that your admission rules cover has a rollout",
+				diag.Slipway("rollout list"), " shows all rollouts.")
 		}
 		return id, err
 	}
 	switch ids = slices.DeleteFunc(ids, func(id string) bool { return word == "" || !strings.HasSuffix(id, word) }); len(ids) {
 	case 0:
-		return "", refusal("rollout_not_found", fmt.Sprintf("there is no rollout %q here", word), "`slipway rollout list` shows the rollouts.")
+		return "", refusal("rollout_not_found", fmt.Sprintf("there is no rollout %q here", word), diag.Slipway("rollout list"), " shows the rollouts.")
 	case 1:
 		return ids[0], nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
@@ -82,7 +83,7 @@ To roll back a single failed deploy, use "slipway rollback".`,
   slipway rollout revert production-eu production-us --to 261226040701878845 --review --until-approval`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usage(cmd.CommandPath()+" needs an ENVIRONMENT", "`slipway rollout list` shows the environments.")
+				return usage(cmd.CommandPath()+" needs an ENVIRONMENT", diag.Slipway("rollout list"), " shows the environments.")
 			}
 			return nil
 		},

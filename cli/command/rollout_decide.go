@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
@@ -20,10 +21,10 @@ func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d 
 		}
 		if pending := eventlog.PendingOf(r.Summary); pending != nil {
 			return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+pending.ID()+" waits for approval",
-				"Run `slipway runs "+d.Result+" "+pending.ID()+"`.")
+				"Run ", diag.Slipway("runs", d.Result, pending.ID()), ".")
 		}
 		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Heading(),
-			"`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
+			diag.Slipway("runs watch", r.ID).Flags("--until-approval"), " returns when it does.")
 	default:
 		d.Reply = r.Approval.Reply
 	}

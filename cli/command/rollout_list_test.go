@@ -71,7 +71,7 @@ func TestAShownRolloutAdvisesNoApprovalDuringAFreeze(t *testing.T) {
 
 		rolloutClient{plane: waitingPlane{warnings: diag.Diagnostics{{Code: code, Summary: "a warning"}}}}.noteFreeze(t.Context(), r)
 
-		if advises := strings.Contains(r.RunWaitSentence(), "runs approve"); advises == frozen {
+		if advises := strings.Contains(r.RunWaitSentence().Plain, "runs approve"); advises == frozen {
 			t.Errorf("with the warning %s, the advice is %q", code, r.RunWaitSentence())
 		}
 	}

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
@@ -50,7 +51,7 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 			checked = now
 			before := r.RunWait
 			err = noteRunWait(ctx, rc.plane, r)
-			isNew := r.RunWait != nil && (before == nil || *before != *r.RunWait)
+			isNew := r.RunWait != nil && (before == nil || !reflect.DeepEqual(before, r.RunWait))
 			if r.Approval == nil && (isNew || r.RunWait == nil) {
 				r.Actions = standing.Actions{}
 				rc.noteFreeze(ctx, r)
@@ -68,7 +69,7 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 			err = rc.clock.Sleep(ctx, pollInterval(rc.plane))
 		}
 		if err != nil {
-			rc.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway runs watch %s`.", r.ID, r.ID)
+			rc.streams.Notice("No longer following rollout %s, which has not ended. Resume with %s.", r.ID, diag.Slipway("runs watch", r.ID))
 			return err
 		}
 	}
@@ -156,6 +157,6 @@ func (rc rolloutClient) leaveRollout(ctx context.Context, r *views.RolloutDocume
 		r.Simulated = rc.streams.Simulated
 		return rc.streams.RolloutJSON(r)
 	}
-	rc.streams.Notice("`slipway runs watch %s` follows it.", r.ID)
+	rc.streams.Notice("%s follows it.", diag.Slipway("runs watch", r.ID))
 	return nil
 }

@@ -108,10 +108,10 @@ func subcommandsOnly(cmd *cobra.Command) {
 		}
 		// Set cobra's default edit distance explicitly, because cobra applies the default only in its own error messages.
 		cmd.SuggestionsMinimumDistance = 2
-		if advice := cdkcli.CommandAdvice(args[0]); advice != "" && !cmd.HasParent() {
-			d.Next = advice
+		if advice := cdkcli.CommandAdvice(args[0]); advice.Plain != "" && !cmd.HasParent() {
+			d = d.WithNext(advice)
 		} else if right := inAnotherGroup[commandName(cmd)+" "+args[0]]; right != "" {
-			d.Next = "Use `slipway " + right + "`, which takes a run or a rollout."
+			d = d.WithNext("Use ", diag.Slipway(right), ", which takes a run or a rollout.")
 		} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			d.Next = "Did you mean " + strings.Join(near, " or ") + "?"
 		}

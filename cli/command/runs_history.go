@@ -18,7 +18,6 @@ func (b *backend) findDirectRuns(ctx context.Context, history *runchanges.Histor
 	if err != nil {
 		b.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "history_incomplete", Summary: "the runs of --direct can't be read, and are left out", Detail: err.Error(),
-			Next: "`slipway runs list --since 30d` searches the audit trail, which has them too.",
-		}})
+		}}.WithNext(diag.Slipway("runs list").Option("--since", "30d"), " searches the audit trail, which has them too."))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -88,10 +89,12 @@ func (n newest) find(ctx context.Context, b *backend, onlyRollouts bool) (runOrR
 	if b.plane.Capabilities().Principal != "" {
 		summary += " for your role"
 	}
-	return runOrRollout{}, refusal("run_not_found", summary, whatHasStarted)
+	return runOrRollout{}, refusal("run_not_found", summary, whatHasStarted())
 }
 
-const whatHasStarted = "`slipway runs list` and `slipway rollout list` show what has been started."
+func whatHasStarted() diag.Text {
+	return diag.Say(diag.Slipway("runs list"), " and ", diag.Slipway("rollout list"), " show what has been started.")
+}
 
 // findRollout returns nil if the command can act on no rollout.
 func (n newest) findRollout(ctx context.Context, rc rolloutClient) (*views.RolloutDocument, error) {
@@ -200,10 +203,10 @@ func onlyWaiting(ctx context.Context, b *backend, onlyRollouts bool) (s runOrRol
 
 	switch {
 	case len(described) == 0:
-		return s, refusal("not_awaiting_approval", "nothing is waiting for approval", whatHasStarted)
+		return s, refusal("not_awaiting_approval", "nothing is waiting for approval", whatHasStarted())
 	case len(described) > 1:
 		return s, refusal("ambiguous_run", fmt.Sprintf("%d runs or rollouts are waiting for approval: %s", len(described), strings.Join(described, ", ")),
-			"Name one instead of latest. `slipway runs show ID` describes it.")
+			"Name one instead of latest. ", diag.Slipway("runs show", "ID"), " describes it.")
 	case len(runs) == 1:
 		return runOrRollout{run: runs[0]}, nil
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -146,7 +147,7 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 
 	waiting, _ := rollouts.Result()
 	for _, id := range waiting {
-		inv.Streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", id, id)
+		inv.Streams.Notice("Rollout %s waits for an approval. %s shows its plans.", id, diag.Slipway("runs show", id))
 	}
 	return nil
 }

@@ -108,8 +108,7 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "not_awaiting_approval", Summary: "run " + h.RunID + " is not waiting for approval",
 			Detail: "only a control plane demands approvals",
-			Next:   "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
-		}}
+		}}.WithNext("To approve a step of a rollout, give the rollout's ID. ", diag.Slipway("rollout list"), " shows it.")
 	}
 	h, err := runToReview(ctx, b.plane.Log(), h)
 	if err != nil {
@@ -189,7 +188,7 @@ func noticeApproval(ctx context.Context, streams *views.Streams, log runlog.Stor
 			return // the code that waits for the run reports any error
 		}
 		if h.Waiting.Kind() == runlog.ForApproval {
-			streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`. Ctrl-C cancels the run.", runID, runID)
+			streams.Notice("Run %s needs an approval. An approver can run %s. Ctrl-C cancels the run.", runID, diag.Slipway("runs approve", runID))
 			return
 		}
 		select {

@@ -53,7 +53,7 @@ func selectStageOrGlob(ctx context.Context, b *backend, f *runsListFlags) ([]add
 	case strings.Contains(f.resource, "*"):
 		return nil, err
 	case !strings.ContainsAny(f.resource, "/{[?") && diag.From(err)[0].Code == codes.StackNotFound:
-		b.Streams.Notice("%s may be a Stage, which only the app knows. %s", f.resource, diag.From(err)[0].Next)
+		b.Streams.Notice("%s may be a Stage, which only the app knows. %s", f.resource, diag.From(err)[0].NextText())
 	}
 	if len(places) == 0 || !places[0].Chosen() {
 		return nil, nil

@@ -97,7 +97,8 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		inv.Streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "plan_unreadable", Summary: "the run's diff can't be read", Detail: err.Error()}})
 	}
 	if request, known := inv.requests.Load(h.Root); known {
-		doc.Next = request.Complete(inv.cmd.Root(), doc.Next)
+		withRequest := func(advised diag.Command) diag.Command { return request.Complete(inv.cmd.Root(), advised) }
+		doc.SetNext(doc.Advised.Of(doc.Next).WithSpelled().Complete(withRequest))
 	}
 	if inv.json {
 		doc.Simulated = inv.Streams.Simulated
@@ -122,7 +123,7 @@ func noteInterrupted(ctx context.Context, b *backend, doc *views.RunDetailDocume
 		dead.mark(&doc.Runs[i].RunEntry)
 	}
 	if doc.Standing == standing.Interrupted {
-		doc.Next = "Its process has ended. Run its command again, or recover it with `slipway cancel " + doc.RunID + "`."
+		doc.SetNext(diag.Say("Its process has ended. Run its command again, or recover it with ", diag.Slipway("cancel", doc.RunID), "."))
 	}
 }
 
@@ -142,9 +143,10 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.
 		}
 		stacks = slices.DeleteFunc(list, func(c runlog.Header) bool { return c.RunID == h.RunID })
 	}
-	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}, Next: nextStep(h, stacks)}
+	doc := views.RunDetailDocument{RunEntry: runEntry(h, stacks), Runs: []views.StackRunDocument{}}
+	doc.SetNext(nextStep(h, stacks))
 	if h.Cancelled() {
-		doc.Next = strings.Join(cancellationAdvice(h, stacks), "\n")
+		doc.SetNext(diag.Join("\n", cancellationAdvice(h, stacks)...))
 	}
 
 	reading := parallel.Start(func() ([]views.StackRunDocument, error) {
@@ -264,7 +266,7 @@ func addWaitingPlan(ctx context.Context, b *backend, doc *views.RunDetailDocumen
 	doc.Plan, doc.Warnings, err = runchanges.Waiting(ctx, b.plane, waiter)
 	if i := slices.IndexFunc(doc.Warnings, func(d diag.Diagnostic) bool { return d.Code == codes.ApprovalFrozen }); i >= 0 {
 		frozen := doc.Warnings[i]
-		doc.Next = strings.ToUpper(frozen.Summary[:1]) + frozen.Summary[1:] + " (" + frozen.Detail + "). " + frozen.Next
+		doc.SetNext(diag.Say(strings.ToUpper(frozen.Summary[:1]), frozen.Summary[1:], " (", frozen.Detail, "). ", frozen.NextText()))
 		doc.Warnings = slices.Delete(doc.Warnings, i, i+1)
 	}
 
@@ -276,33 +278,34 @@ func addWaitingPlan(ctx context.Context, b *backend, doc *views.RunDetailDocumen
 	}
 	if err == nil && len(doc.Plan) == 0 {
 		b.Streams.Notice("The plan is shown to the run's requester, and to callers with the command state-pull for all of its stacks. "+
-			"An approver reads it with `slipway runs approve %s --dry-run`.", waiter)
+			"An approver reads it with %s.", diag.Slipway("runs approve", waiter).Flags("--dry-run"))
 	}
 	return err
 }
 
 // nextStep returns the suggested next step for a run. The stacks argument holds the runs of the individual stacks.
-func nextStep(h runlog.Header, stacks []runlog.Header) string {
-	command := string(h.Command)
+func nextStep(h runlog.Header, stacks []runlog.Header) diag.Text {
+	command := diag.Slipway(string(h.Command))
 	waiter := timeline.WaitingRun(h, stacks)
 	switch w := waiter.Waiting; {
 	case w.Kind() == runlog.ForApproval:
-		return "An approver can run `slipway runs approve " + waiter.RunID + "` until " + w.ApprovalUntil.Format(time.RFC3339) + "."
+		return diag.Say("An approver can run ", diag.Slipway("runs approve", waiter.RunID), " until ", w.ApprovalUntil.Format(time.RFC3339), ".")
 	case w != nil && w.Reason != "":
-		return "It waits: " + w.Reason + ". `slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
+		return diag.Say("It waits: ", w.Advised.Of(w.Reason), ". ", diag.Slipway("runs watch", h.RunID), " follows it, ",
+			diag.Slipway("cancel", h.RunID), " ends it.")
 	case h.Audit != nil && h.Audit.Rollout != "" && h.Result != "" && h.Result != runlog.ResultSucceeded && len(stacks) == 0:
-		return "`slipway runs show " + h.Audit.Rollout + "` shows its rollout, and how to go on."
+		return diag.Say(diag.Slipway("runs show", h.Audit.Rollout), " shows its rollout, and how to go on.")
 	// The run was skipped, because a newer deploy or upload has superseded it.
 	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0:
-		return h.Diagnostics[0].Next
+		return h.Diagnostics[0].NextText()
 	case h.Status != runlog.StatusClosed:
-		return "`slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
+		return diag.Say(diag.Slipway("runs watch", h.RunID), " follows it, ", diag.Slipway("cancel", h.RunID), " ends it.")
 	case h.Command == runlog.CommandPlan || h.Result == runlog.ResultSucceeded:
-		return ""
+		return diag.Text{}
 	case h.Result == runlog.ResultPartial:
-		return "Run `slipway " + command + "` again to finish what was left behind."
+		return diag.Say("Run ", command, " again to finish what was left behind.")
 	case h.Command == runlog.CommandDeploy && h.Kind == runlog.KindDeployment && h.Waves == 0 && len(stacks) == 0:
-		return "Nothing was deployed. Fix the cause, then run `slipway deploy` again, or repeat the upload if an inbox started the run."
+		return diag.Say("Nothing was deployed. Fix the cause, then run ", diag.Slipway("deploy"), " again, or repeat the upload if an inbox started the run.")
 	}
-	return "Run `slipway " + command + "` again after you have fixed the cause. It continues from the saved state."
+	return diag.Say("Run ", command, " again after you have fixed the cause. It continues from the saved state.")
 }

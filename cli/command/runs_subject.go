@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -45,7 +46,7 @@ func (b *backend) findSubject(ctx context.Context, word string, latest latestFin
 	case texts.IsDigits(digits):
 		s, err = b.subjectOfDigits(ctx, digits)
 	case rolloutFlag != "":
-		err = usage(fmt.Sprintf("--%s is for a rollout, and %s is not the ID of one", rolloutFlag, word), "`slipway rollout list` shows the IDs.")
+		err = usage(fmt.Sprintf("--%s is for a rollout, and %s is not the ID of one", rolloutFlag, word), diag.Slipway("rollout list"), " shows the IDs.")
 	default:
 		s.run = word
 	}
@@ -54,7 +55,7 @@ func (b *backend) findSubject(ctx context.Context, word string, latest latestFin
 	}
 
 	if runFlag := b.firstGiven(runOnlyFlags); runFlag != "" && s.rollout != nil {
-		return runOrRollout{}, usage("--"+runFlag+" can't be used for a rollout", "`slipway runs show "+s.rollout.ID+"` shows the rollout and its plans.")
+		return runOrRollout{}, usage("--"+runFlag+" can't be used for a rollout", diag.Slipway("runs show", s.rollout.ID), " shows the rollout and its plans.")
 	}
 	return s, nil
 }

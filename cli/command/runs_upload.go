@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -45,7 +46,8 @@ func (b *backend) awaitUpload(ctx context.Context, version string) (string, erro
 
 		if !b.Clock.Now().Before(deadline) {
 			return "", refusal("run_not_found", "no recent run is for the upload with the version "+version,
-				"Check that the archive is below inbox/NAME/ in this control plane's bucket. `slipway doctor` finds events that were not delivered.")
+				"Check that the archive is below inbox/NAME/ in this control plane's bucket. ",
+				diag.Slipway("doctor"), " finds events that were not delivered.")
 		}
 		if first {
 			b.Streams.Notice("Waiting up to %d minutes for the run of the upload.", int(uploadPatience.Minutes()))

@@ -29,7 +29,7 @@ func TestADeploymentShowsTheWaitOfItsStack(t *testing.T) {
 		if got := views.RunSummary(child); !strings.HasSuffix(got, test.state) {
 			t.Errorf("the summary is %q, want %q", got, test.state)
 		}
-		if got := nextStep(root, stacks); !strings.Contains(got, test.next) {
+		if got := nextStep(root, stacks).Plain; !strings.Contains(got, test.next) {
 			t.Errorf("the next step is %q, want %q", got, test.next)
 		}
 		log := &memory.RunLog{}

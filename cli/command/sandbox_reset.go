@@ -41,7 +41,8 @@ command uses the directory. To delete single stacks, use "slipway destroy --loca
 
 func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags) (err error) {
 	if inv.cmd.Flags().Changed("account") {
-		return usage("sandbox reset removes all accounts, so it does not take --account", "`slipway destroy --all --local --account ID` removes one account's stacks.")
+		return usage("sandbox reset removes all accounts, so it does not take --account",
+			diag.Slipway("destroy").Flags("--all", "--local").Option("--account", "ID"), " removes one account's stacks.")
 	}
 	b, err := connectToSandbox(ctx, inv)
 	if err != nil {

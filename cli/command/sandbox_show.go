@@ -20,7 +20,7 @@ func newSandboxShow(inv *invocation) *cobra.Command {
   slipway sandbox show AWS::S3::Bucket my-bucket`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return usage(cmd.CommandPath()+" needs a TYPE and an IDENTIFIER", "`slipway sandbox list` shows both.")
+				return usage(cmd.CommandPath()+" needs a TYPE and an IDENTIFIER", diag.Slipway("sandbox list"), " shows both.")
 			}
 			return nil
 		},
@@ -51,15 +51,13 @@ func runSandboxShow(ctx context.Context, inv *invocation, args []string) (err er
 			Severity: diag.Error,
 			Code:     "resource_not_found",
 			Summary:  fmt.Sprintf("no %s %q in the simulated AWS", args[0], args[1]),
-			Next:     "`slipway sandbox list` shows the resources.",
-		}}
+		}}.WithNext(diag.Slipway("sandbox list"), " shows the resources.")
 	default:
 		return diag.Diagnostics{{
 			Severity: diag.Error,
 			Code:     "ambiguous_resource",
 			Summary:  fmt.Sprintf("%d resources are called %q in the simulated AWS", len(list), args[1]),
 			Detail:   "an identifier is unique in one account and region only",
-			Next:     "Say which with --account or --region; `slipway sandbox list --json` shows all.",
-		}}
+		}}.WithNext("Say which with --account or --region; ", diag.Slipway("sandbox list").Flags("--json"), " shows all.")
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/schemas"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 func newSchema(inv *invocation) *cobra.Command {
@@ -41,7 +42,7 @@ func runSchema(inv *invocation, names, args []string) error {
 	name := strings.Join(args, " ")
 	body, err := schemas.Files.ReadFile(name + ".json")
 	if err != nil {
-		return usage(fmt.Sprintf("there is no schema %q", name), "`slipway schema` lists them with their commands.")
+		return usage(fmt.Sprintf("there is no schema %q", name), diag.Slipway("schema"), " lists them with their commands.")
 	}
 	return views.WriteStored(inv.Streams.Out, body)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
@@ -40,7 +41,7 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 	if format.Unmarshal(redactInstanceID(body), &record) != nil {
 		a := addrs.ParseStack(args[0])
 		stack := addrs.StackRef{Account: a.Account, Region: a.Region, Name: a.Name + a.Nested}
-		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", "`slipway state pull "+addrs.InCommand(stack)+"` prints it as it is.")
+		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", diag.Slipway("state pull").On(stack), " prints it as it is.")
 	}
 	member, ok := jsonvalue.At(record, args[1:])
 	if !ok {

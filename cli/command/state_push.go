@@ -82,13 +82,12 @@ func readStateFile(ctx context.Context, path string) ([]byte, *state.Record, err
 	if err != nil {
 		return nil, nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: "file_unreadable", Summary: path + " can't be read", Detail: err.Error(),
-			Next: "`slipway state pull STACK` prints a state file.",
-		}}
+		}}.WithNext(diag.Slipway("state pull", "STACK"), " prints a state file.")
 	}
 	rec, err := state.Decode(body)
 	wrong := diag.From(err)
 	for i := range wrong {
-		wrong[i].Next = "Correct " + path + ", or start again with `slipway state pull STACK`."
+		wrong[i] = wrong[i].WithNext("Correct ", path, ", or start again with ", diag.Slipway("state pull", "STACK"), ".")
 	}
 	return body, rec, wrong.Err()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 func newStateRestore(inv *invocation) *cobra.Command {
@@ -31,7 +32,7 @@ account or has a resource of another stack.`,
 }
 
 func runStateRestore(ctx context.Context, inv *invocation, f *taskFlags, args []string) (err error) {
-	t := taskCall{command: tasks.StateRestore, outcome: "No resource was changed. `slipway drift` compares the restored state with AWS."}
+	t := taskCall{command: tasks.StateRestore, outcome: diag.Say("No resource was changed. ", diag.Slipway("drift"), " compares the restored state with AWS.")}
 	b, stack, err := inv.connectToStack(ctx, args[0])
 	if err != nil {
 		return err

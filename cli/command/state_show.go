@@ -51,9 +51,9 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		ref := addrs.StackRef{Account: b.selector.Scope.Account, Region: b.selector.Scope.Region, Name: stack}
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "state show reads the state bucket, which callers of a control plane can't read",
-			Next: "Run `slipway state browse " + addrs.InCommand(ref) + " resources`, which asks the control plane and needs a rule with the command state-pull. " +
-				"If you have permissions for the state bucket, add --direct instead.",
-		}}
+		}}.WithNext("Run ", diag.Slipway("state browse").On(ref).With("resources"),
+			", which asks the control plane and needs a rule with the command state-pull. ",
+			"If you have permissions for the state bucket, add --direct instead.")
 	}
 
 	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool { return h.Stack.Name == stack && b.selector.Scope.Has(h.Stack) })
@@ -109,10 +109,10 @@ func noticeUnfinished(ctx context.Context, streams *views.Streams, files stackst
 		return
 	}
 
-	ways := "The next deploy waits for it."
+	ways := diag.Say("The next deploy waits for it.")
 	journal, _, err := files.LoadJournal(ctx) // Without a journal, no rollback is advised.
 	if err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 }) {
-		ways += " To go back, run `slipway rollback " + addrs.InCommand(addrs.Outermost(files.StackRef)) + "`."
+		ways = diag.Say(ways, " To go back, run ", diag.Slipway("rollback").On(addrs.Outermost(files.StackRef)), ".")
 	}
 	streams.Notice("Unfinished: %s. AWS has accepted a change that is not known to be stable. %s", strings.Join(names, ", "), ways)
 }

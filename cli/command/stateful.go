@@ -43,7 +43,7 @@ func (c *change) approveStateful(ctx context.Context, p planned, atRisk []string
 	}
 	if !c.Streams.InTerminal {
 		d.Severity, d.Detail = diag.Error, d.Detail+"; standard input is not a terminal, so nothing was deployed"
-		d.Next = "Revert the change in the app. If you mean it, run `slipway deploy` once without --watch and --hotswap."
+		d = d.WithNext("Revert the change in the app. If you mean it, run ", diag.Slipway("deploy"), " once without --watch and --hotswap.")
 		return diag.Diagnostics{d}
 	}
 	if len(atRisk) > 0 {

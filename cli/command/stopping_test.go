@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/waits"
@@ -100,7 +101,7 @@ func TestStoppingByForceNamesWhatAnOperationLeaves(t *testing.T) {
 func TestStoppingDoesNotPromiseToGiveUpADeleteByCloudControl(t *testing.T) {
 	const exception = "except for a delete that Cloud Control has accepted"
 	notice := func(action string) clitest.Printed {
-		return clitest.Output(t, keptWaitsNotice([]waits.Wait{{Op: runlog.Op{Action: plan.Action(action)}}}, "you", "`slipway force-unlock Shop`"))
+		return clitest.Output(t, keptWaitsNotice([]waits.Wait{{Op: runlog.Op{Action: plan.Action(action)}}}, "you", diag.Slipway("force-unlock", "Shop")).Plain)
 	}
 
 	notice("delete").Has(exception)

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -193,8 +193,8 @@ func (r *running) ends(code int) clitest.Printed {
 // advisedIn returns the last command of that name which the output advises, without "slipway".
 func advisedIn(p clitest.Printed, command string) string {
 	p.Helper()
-	for _, quoted := range slices.Backward(suggest.QuotedCommand.FindAllString(p.Text, -1)) {
-		line := strings.TrimPrefix(strings.Trim(quoted, "`"), "slipway ")
+	for _, advised := range slices.Backward(advice.Commands(p.Text)) {
+		line := strings.TrimPrefix(advised, "slipway ")
 		if strings.HasPrefix(line, command) {
 			return line
 		}

@@ -62,7 +62,7 @@ type taskCall struct {
 	// changes is true if the command goes on to change something. Only then may the task recover interrupted runs.
 	changes bool
 	// outcome is the message to print after the task has changed something.
-	outcome string
+	outcome diag.Text
 }
 
 // taskOutcome is the result of a task (a run that inspects or edits state). Report holds the task's findings, and is nil if there are none.
@@ -222,7 +222,7 @@ func changeState[R any](ctx context.Context, b *backend, t taskCall, f taskFlags
 		b.Streams.Notice("Nothing was changed.")
 	case anything && out.Header.Result == runlog.ResultSucceeded:
 		b.Streams.Notice("Done in run %s.", out.Header.RunID)
-		if t.outcome != "" {
+		if t.outcome.Plain != "" {
 			b.Streams.Notice("%s", t.outcome)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -127,7 +128,7 @@ func concernOfRollout(r watchedRollout, newer []watchedRollout) *concern {
 
 	switch {
 	case r.Standing == standing.Paused:
-		c.Text = "Its process has ended. `slipway runs watch " + r.ID + "` resumes it."
+		c.Text = "Its process has ended. " + diag.Slipway("runs watch", r.ID).String() + " resumes it."
 	case r.Approval != nil:
 		c.Text = r.Approval.Reason
 	case unsuccessful && isLatest:

@@ -52,8 +52,8 @@ type Options struct {
 	AllowActions bool
 	Caller       string
 	Reader       diagnosis.Reader
-	// CompleteCommands, if set, adds the flags of the user's mode to the commands that a message suggests.
-	CompleteCommands func(message string) string
+	// Complete, if set, adds the flags of the user's mode to an advised command.
+	Complete func(diag.Command) diag.Command
 	// NextLink, if set, is called with a new sign-in link each time the previous one is used.
 	NextLink func(link string)
 }

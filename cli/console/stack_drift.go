@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -154,7 +155,7 @@ func (s *Server) driftTabOf(w *watchedStack, runs *history) (tab driftTab) {
 			}
 		}
 		if len(deleted) > 0 {
-			advice = append(advice, s.withFlags(tasks.AdviceForDeleted(check.Stack, deleted...)))
+			advice = append(advice, diag.Say(tasks.AdviceForDeleted(check.Stack, deleted...)).WithSpelled().Complete(s.options.Complete).Plain)
 		}
 	}
 
@@ -166,13 +167,6 @@ func (s *Server) driftTabOf(w *watchedStack, runs *history) (tab driftTab) {
 	}
 	tab.DriftNotes = append(tab.DriftNotes, advice...)
 	return tab
-}
-
-func (s *Server) withFlags(advice string) string {
-	if s.options.CompleteCommands == nil {
-		return advice
-	}
-	return s.options.CompleteCommands(advice)
 }
 
 // driftReport has the findings of a drift check with their values. It is nil if the report can't be read.

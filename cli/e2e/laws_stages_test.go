@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/command"
-	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
@@ -113,8 +112,8 @@ func (w stagedWorld) typeAndFollow(args ...string) advice.Outcome {
 	before := w.production()
 
 	out := w.typeIn(append(args, "--local")...)
-	for _, quoted := range suggest.QuotedCommand.FindAllString(out.Text, -1) {
-		words, err := advice.Split(strings.Trim(quoted, "`"))
+	for _, quoted := range advice.Commands(out.Text) {
+		words, err := advice.Split(quoted)
 		if err != nil {
 			w.Fatal(err)
 		}

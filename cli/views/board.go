@@ -186,7 +186,7 @@ func (s *Streams) adviseOn(app board.App) {
 			case standing.Refused:
 				advice = "`" + a.Next + "` repeats the stage that a freeze has refused."
 			}
-			s.Notice("Rollout %s of %s: %s", a.Rollout, texts.FirstFew(app.Stacks, 2), advice)
+			s.Notice("Rollout %s of %s: %s", a.Rollout, texts.FirstFew(app.Stacks, 2), a.Advised.Of(advice))
 		}
 	}
 }

@@ -74,11 +74,11 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 		part("attempts", fmt.Sprint(c.Attempts))
 	}
 	part("requests", strings.Join(collections.Map(c.Requests, func(r requestlog.Request) string { return Clean(r.String()) }), "\n"))
-	part("why", s.hint(c.Detail))
+	part("why", s.hint(c.Detail, nil))
 	for _, e := range c.Evidence {
 		part("from AWS", evidenceText(e))
 	}
-	part("next", s.hint(c.Advice))
+	part("next", s.hint(c.Advice, nil))
 	for _, command := range c.Commands { // Commands are not wrapped, so that they can be copied.
 		fmt.Fprintln(s.Out.Writer, margin+p.cyan(Clean(command)))
 	}

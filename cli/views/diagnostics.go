@@ -51,7 +51,7 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 	if d.Severity == diag.Warning {
 		head = p.yellow("Warning: ")
 	}
-	summary := strings.TrimSpace(CleanLines(s.hint(d.Summary)))
+	summary := strings.TrimSpace(CleanLines(s.hint(d.Summary, d.Advised)))
 	first, rest, _ := strings.Cut(summary, "\n")
 	s.Err.printWrapped(head+p.bold(first), 2)
 	if rest != "" {
@@ -68,7 +68,7 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 			s.Err.printWrapped(indent(rest, "         "), 0)
 		}
 	}
-	part("why", s.hint(d.Detail))
+	part("why", s.hint(d.Detail, d.Advised))
 	if s.Verbose {
 		part("where", d.Where())
 		part("code", texts.JoinNonEmpty(", ", d.ConstructPath, lineOfCode(d.Origin)))
@@ -78,7 +78,7 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 		}
 		part("code", lineOfCode(d.Origin))
 	}
-	part("next", s.hint(d.Next))
+	part("next", s.hint(d.Next, d.Advised))
 }
 
 // lineOfCode returns where the app creates a construct, such as "lib/shop.ts:12", or "" if that is not known.
@@ -89,7 +89,8 @@ func (s *Streams) Notice(format string, args ...any) {
 	s.notices.Lock()
 	defer s.notices.Unlock()
 
-	s.Err.printWrapped(Clean(s.hint(diag.Sayf(format, args...).Plain)), 2)
+	message := diag.Sayf(format, args...)
+	s.Err.printWrapped(Clean(s.hint(message.Plain, message.Advised)), 2)
 }
 
 // Working prints the current activity on an interactive terminal. It prints nothing if the output goes to a log, because logs are read

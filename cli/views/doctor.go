@@ -26,9 +26,9 @@ func NewDoctorDocument(checks []finding.Check) DoctorDocument {
 // Checks prints one line with the result of each check.
 func (s *Streams) Checks(checks []finding.Check) {
 	for _, c := range checks {
-		s.Out.printWrapped(strings.TrimRight(CleanLines(fmt.Sprintf("%-8s %s: %s", c.Verdict, c.Name, s.hint(c.Detail))), "\n"), 9)
+		s.Out.printWrapped(strings.TrimRight(CleanLines(fmt.Sprintf("%-8s %s: %s", c.Verdict, c.Name, s.hint(c.Detail, c.Advised))), "\n"), 9)
 		if c.Next != "" {
-			s.Out.printWrapped("         next: "+Clean(s.hint(c.Next)), 6)
+			s.Out.printWrapped("         next: "+Clean(s.hint(c.Next, c.Advised)), 6)
 		}
 	}
 }

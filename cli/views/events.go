@@ -18,7 +18,7 @@ type EventEntry struct {
 func (s *Streams) EventTree(stack string, list []runlog.Event) {
 	v := NewPlain(s.Out, "", Expectation{stack: 0})
 	v.p.verbose = s.Verbose
-	v.p.completeCommands = s.CompleteCommands
+	v.p.hint = s.hint
 	v.p.constructs = &s.Names
 	v.p.oneStack = stack != ""
 	for _, e := range list {

@@ -45,10 +45,6 @@ func (s *Streams) FlowRefusal(file string, problems []rollout.Data) diag.Diagnos
 	return list
 }
 
-func (s *Streams) flowFailure(what string, d rollout.Data) {
-	s.Diagnostics(diag.Diagnostics{s.flowDiagnostic("rollout_failed", what, d)})
-}
-
 func (s *Streams) flowDiagnostic(code, what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Code: code, Summary: what + ": " + d.Error, Path: d.Path()}
 	problem.Summary = strings.ReplaceAll(problem.Summary, " is a NoneType:", " is empty:") // That is Starlark's name for the type of null.

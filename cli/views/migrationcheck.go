@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
@@ -45,7 +46,8 @@ func (s *Streams) MigrationCheck(checked []tasks.CheckedStack) {
 		fmt.Fprintln(s.Out)
 	}
 	for _, stack := range checked {
-		s.Text("%s: %s. %s", stack.Stack, stack.Verdict, s.hint(nextStep(stack)))
+		next := nextStep(stack)
+		s.Text("%s: %s. %s", stack.Stack, stack.Verdict, s.hint(next.Plain, next.Advised))
 	}
 	s.Text("Nothing was changed. The check does not test creates, updates or deletes.")
 }
@@ -64,22 +66,22 @@ func (s *Streams) checkFinding(f tasks.CheckFinding) {
 		s.Text("  AWS:     %s", value(f.Actual))
 	}
 	if f.Next != "" {
-		s.Text("  next: %s", s.hint(f.Next))
+		s.Text("  next: %s", s.hint(f.Next, nil))
 	}
 }
 
-func nextStep(stack tasks.CheckedStack) string {
+func nextStep(stack tasks.CheckedStack) diag.Text {
 	switch stack.Verdict {
 	case tasks.VerdictBlocked:
-		return "A migration or a later deploy would be refused. Resolve the findings above, or report them with --share FILE."
+		return diag.Say("A migration or a later deploy would be refused. Resolve the findings above, or report them with --share FILE.")
 	case tasks.VerdictDiffers:
-		return "Each difference is either drift or Slipway's mistake. Run `cdk drift`, and report what it does not show with --share FILE."
+		return diag.Say("Each difference is either drift or Slipway's mistake. Run `cdk drift`, and report what it does not show with --share FILE.")
 	case tasks.VerdictIncomplete:
-		return "A part could not be checked. Resolve the `unchecked` findings, and check again."
+		return diag.Say("A part could not be checked. Resolve the `unchecked` findings, and check again.")
 	}
-	command := "run " + tasks.MigrateCommand(stack) + ". Without a CDK app, pass its template file with --app."
+	command := diag.Say("run ", tasks.MigrateCommand(stack), ". Without a CDK app, pass its template file with --app.")
 	if slices.ContainsFunc(stack.Findings, func(f tasks.CheckFinding) bool { return f.Kind == tasks.FoundStep }) {
-		return "Take the `prepare` steps, and then " + command
+		return diag.Say("Take the `prepare` steps, and then ", command)
 	}
-	return "To migrate it, " + command
+	return diag.Say("To migrate it, ", command)
 }

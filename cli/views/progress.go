@@ -151,8 +151,8 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	p.names.Add(runlog.StackOf(e))
 	r := p.run(e)
 	r.total += revertsIn(e)
-	if p.completeCommands != nil {
-		e.Message = p.completeCommands(e.Message)
+	if p.hint != nil {
+		e.Message = p.hint(e.Message, e.Advised)
 	}
 
 	switch e.Type {

@@ -102,7 +102,7 @@ func printReport[R any](asked approval.Request, show func(R)) error {
 // ReviewOutcome prints whether a run is approved, rejected or still waiting after a review.
 func (s *Streams) ReviewOutcome(d ReviewDocument) {
 	if d.Status != "WAITING" {
-		s.Notice("Run %s is %s. `slipway runs watch %s` shows its result.", d.RunID, strings.ToLower(d.Status), d.RunID)
+		s.Notice("Run %s is %s. %s shows its result.", d.RunID, strings.ToLower(d.Status), diag.Slipway("runs watch", d.RunID))
 		return
 	}
 	if d.Audit != nil && slices.ContainsFunc(d.Audit.Reviews, func(r runlog.Review) bool { return len(r.Stacks) == 0 }) {

@@ -43,6 +43,14 @@ type RolloutDocument struct {
 	RetryChecked bool             `json:"-"`
 }
 
+// advised returns the commands of the rollout's events. Its failure and its reverts repeat the messages of those.
+func (r *RolloutDocument) advised() (all diag.Advised) {
+	for _, e := range r.Events {
+		all = all.And(e.Advised)
+	}
+	return all
+}
+
 // AlarmDocument is the JSON form of a simulated CloudWatch alarm, with the alarm state that the user has set.
 type AlarmDocument struct {
 	Account string `json:"account"`
@@ -100,7 +108,8 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 	for _, d := range list {
 		if len(d.Reverted) > 0 && !slices.Contains(noted, d.Environment) {
 			noted = append(noted, d.Environment)
-			s.Notice("%s was reverted from %s. `slipway rollout revert %s` returns to such a version with --to.", d.Environment, strings.Join(d.Reverted, ", "), d.Environment)
+			s.Notice("%s was reverted from %s. %s returns to such a version with --to.", d.Environment, strings.Join(d.Reverted, ", "),
+				diag.Slipway("rollout revert", d.Environment))
 		}
 	}
 	return nil
@@ -145,11 +154,11 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		switch {
 		case p.Error != "" && p.Version != "":
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: "plan_failed", Summary: "this revert can't be planned, and will fail", Detail: p.Error,
+				Severity: diag.Warning, Code: "plan_failed", Summary: "this revert can't be planned, and will fail", Detail: p.Error, Advised: p.Advised,
 			})
 		case p.Error != "":
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: "plan_unknown", Summary: "the changes of this step are not known yet", Detail: p.Error,
+				Severity: diag.Warning, Code: "plan_unknown", Summary: "the changes of this step are not known yet", Detail: p.Error, Advised: p.Advised,
 				Next: "If you approve, the rollout plans the step when it gets there, and fails if that plan deletes or replaces anything.",
 			})
 		case p.Withheld:
@@ -159,7 +168,7 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		}
 		for _, why := range p.Stale {
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: "plan_blocked", Summary: "this step will fail even if it is approved", Detail: why,
+				Severity: diag.Warning, Code: "plan_blocked", Summary: "this step will fail even if it is approved", Detail: why, Advised: p.Advised,
 			})
 		}
 		s.Diagnostics(warnings)
@@ -204,7 +213,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		case e.Type == rollout.ApprovalRequested || e.Type == eventlog.Warned:
 			paint = to.palette().yellow
 		}
-		to.printWrapped(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(s.hint(rolloutEvent(r.ID, e)))), 10)
+		to.printWrapped(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(s.hint(rolloutEvent(r.ID, e), e.Advised))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
 			s.adviseOnRequest(r)
 		}
@@ -250,11 +259,10 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	switch {
 	case eventlog.HasReason(r.Failure, codes.Superseded):
 		s.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Code: codes.Superseded, Summary: "the rollout was superseded", Detail: r.Failure.Error,
-			Next: "It keeps what it has deployed. `slipway rollout list` shows the newer rollout.",
-		}})
+			Severity: diag.Warning, Code: codes.Superseded, Summary: "the rollout was superseded", Detail: r.Failure.Error, Advised: r.advised(),
+		}}.WithNext("It keeps what it has deployed. ", diag.Slipway("rollout list"), " shows the newer rollout."))
 	case r.Failure != nil && (asJSON || !ofRevert):
-		s.flowFailure(failureTitle(r.Summary), *r.Failure)
+		s.Diagnostics(diag.Diagnostics{s.flowDiagnostic("rollout_failed", failureTitle(r.Summary), *r.Failure).Advising(r.advised())})
 	}
 	if asJSON {
 		return s.RolloutJSON(r)
@@ -272,13 +280,15 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 			continue
 		}
 		reverted = false
+		again := diag.Slipway("rollout revert", revert.Environment).Option("--to", revert.Version)
 		s.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Error, Code: "revert_failed", Summary: revert.Subject() + " has not returned to version " + revert.Version, Detail: revert.Error,
-			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
-		}})
+			Advised: r.advised(),
+		}}.WithNext(diag.Join(" ", diag.Say(revert.Note), diag.Say("To try again, run ", again, "."))))
 	}
 	if eventlog.StandingOf(r.Summary) == standing.Cancelled && lastWord(r.Failure.StepType) == "deploy" {
-		s.Notice("The cancelled deploy may have updated a stack in part. `slipway rollback STACK` rolls that back, and `slipway rollout revert ENVIRONMENT` returns all stacks.")
+		s.Notice("The cancelled deploy may have updated a stack in part. %s rolls that back, and %s returns all stacks.",
+			diag.Slipway("rollback", "STACK"), diag.Slipway("rollout revert", "ENVIRONMENT"))
 	}
 	if reverted && r.CanBeRetried() {
 		s.adviseOnRetry(r)
@@ -292,7 +302,7 @@ func (s *Streams) adviseOnRetry(r *RolloutDocument) {
 	switch {
 	case r.CannotRetry == nil && !r.RetryChecked && eventlog.HasReason(r.Failure, "stale"): // Most of these stay stale.
 	case r.CannotRetry == nil:
-		s.Notice("`slipway rollout retry %s` runs the failed stage again. `slipway rollout list` shows which version is where.", r.ID)
+		s.Notice("%s runs the failed stage again. %s shows which version is where.", diag.Slipway("rollout retry", r.ID), diag.Slipway("rollout list"))
 	case !strings.Contains(r.Failure.Error, r.CannotRetry.Detail):
 		why := *r.CannotRetry
 		why.Severity = diag.Warning

@@ -30,17 +30,17 @@ func (r *RolloutDocument) statusSentence() string {
 	case r.Over():
 		return status + " after " + Elapsed(r.FinishedAt.Sub(r.StartedAt)) + "."
 	case r.Paused:
-		return status + ", because its process has ended. `slipway runs watch " + r.ID + "` resumes it."
+		return status + ", because its process has ended. " + diag.Slipway("runs watch", r.ID).String() + " resumes it."
 	case r.Failure != nil && r.Status == eventlog.Waiting:
 		return status + " for its revert."
 	case r.RunWait != nil:
-		return status + ". " + r.RunWaitSentence()
+		return status + ". " + r.RunWaitSentence().Plain
 	}
 	return status + "."
 }
 
 // RunWaitSentence says what the rollout's run waits for. It advises no approval that would be refused. RunWait must be set.
-func (r *RolloutDocument) RunWaitSentence() string {
+func (r *RolloutDocument) RunWaitSentence() diag.Text {
 	if why := r.Actions.CannotApprove; why != nil && r.RunWait.Pending() != nil {
 		return obstacleSentences(*why)
 	}
@@ -55,16 +55,16 @@ func (s *Streams) adviseOnRequest(r *RolloutDocument) {
 		s.Notice("%s", obstacleSentences(*why))
 	case pending == nil:
 	case why != nil:
-		s.Notice("An approver can run `%s`. The admission policy does not let you decide it.", pending.Command())
+		s.Notice("An approver can run %s. The admission policy does not let you decide it.", pending.Command())
 	default:
-		s.Notice("Approve it with `%s`, or stop it with `reject`.", pending.Command())
+		s.Notice("Approve it with %s, or stop it with `reject`.", pending.Command())
 	}
 }
 
 // obstacleSentences says why a decision is impossible, and what to do next.
-func obstacleSentences(why diag.Diagnostic) string {
+func obstacleSentences(why diag.Diagnostic) diag.Text {
 	text := strings.TrimSuffix(texts.JoinNonEmpty(": ", why.Summary, why.Detail), ".") + "."
-	return texts.JoinNonEmpty(" ", strings.ToUpper(text[:1])+text[1:], why.Next)
+	return why.Advised.Of(texts.JoinNonEmpty(" ", strings.ToUpper(text[:1])+text[1:], why.Next))
 }
 
 // failureTitle begins the error of a rollout that has a failure.

@@ -137,6 +137,9 @@ type OperationDocument struct {
 	Stopped bool `json:"stopped,omitempty"`
 	// Effect says what has become of the change. It is empty if the run's events have expired.
 	Effect runchanges.Effect `json:"effect,omitempty"`
+
+	// advised has the commands that Reason advises.
+	advised diag.Advised
 }
 
 // statusWord returns the status that people see.
@@ -173,7 +176,7 @@ func NewStackRunDocument(h runlog.Header, ops []runlog.Op) StackRunDocument {
 	for _, op := range ops {
 		o := OperationDocument{
 			Operation: op.OpID, LogicalID: op.LogicalID, Type: op.Type, Action: op.Action, Status: op.Status,
-			Attempt: op.Attempt, PhysicalID: op.PhysicalID, Reason: op.Reason, Error: op.Error,
+			Attempt: op.Attempt, PhysicalID: op.PhysicalID, Reason: op.Reason, advised: op.Advised, Error: op.Error,
 			Unfinished: op.Unfinished, Stopped: op.Status == runlog.OpFailed && codes.IsStop(op.Code),
 		}
 		if !op.Status.Ended() {
@@ -197,6 +200,8 @@ type RunDetailDocument struct {
 	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Next is the suggested next step, if there is one.
 	Next string `json:"next,omitempty"`
+	// Advised has the commands of Next.
+	Advised diag.Advised `json:"-"`
 	// Simulated is true in the sandbox.
 	Simulated bool `json:"simulated,omitempty"`
 }
@@ -289,7 +294,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		s.Plan(s.Out, d.Plan, Detail)
 	}
 	if d.Next != "" {
-		s.Out.printWrapped("\n"+CleanLines(s.hint(d.Next)), 2)
+		s.Out.printWrapped("\n"+CleanLines(s.hint(d.Next, d.Advised)), 2)
 	}
 }
 
@@ -298,7 +303,7 @@ func (s *Streams) operations(stack string, list []OperationDocument, withPropert
 	var rows [][]string
 	for _, o := range list {
 		took := ""
-		detail := s.hint(o.Reason)
+		detail := s.hint(o.Reason, o.advised)
 		if o.DurationMs > 0 {
 			took = Elapsed(time.Duration(o.DurationMs) * time.Millisecond)
 		}
@@ -339,3 +344,6 @@ func (s *Streams) cause(e RunEntry, margin string) {
 		s.Out.printWrapped(indent(strings.TrimSpace(CleanLines(e.Error.Detail)), margin+"  "), 0)
 	}
 }
+
+// SetNext replaces the suggested next step.
+func (d *RunDetailDocument) SetNext(next diag.Text) { d.Next, d.Advised = next.Plain, next.Advised }

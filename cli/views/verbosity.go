@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views/timeleft"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -30,7 +31,7 @@ func SetStacks(view ProgressView, known *addrs.Set) {
 // Otherwise it returns a Plain view, which only appends lines. The callback "left" estimates the run's remaining time.
 func (s *Streams) Progress(title string, expect Expectation, left func(time.Time) timeleft.Estimate) ProgressView {
 	m := verbosity{quiet: s.Quiet && !s.watch.isBrief(), verbose: s.Verbose && !s.Quiet, left: left, watch: s.watch}
-	m.completeCommands = s.CompleteCommands
+	m.hint = s.hint
 	if s.Live {
 		v := NewLive(s.Err, title, expect)
 		v.p.verbosity = m
@@ -53,8 +54,8 @@ type verbosity struct {
 	quiet, verbose bool
 	left           func(time.Time) timeleft.Estimate
 	watch          *watchMemory
-	// completeCommands is Streams.CompleteCommands, and may be nil.
-	completeCommands func(string) string
+	// hint is Streams.hint, and may be nil.
+	hint func(string, diag.Advised) string
 
 	// oneStack is true if the plan has a single stack, so labels can omit its name.
 	oneStack bool

@@ -86,9 +86,8 @@ type Streams struct {
 	Told func(diag.Diagnostic)
 	// Asking is an optional callback that is called before each prompt. The function that it returns is called once the user has answered.
 	Asking func() (answered func())
-	// CompleteCommands is an optional callback that rewrites a message before it is printed. If the message suggests a slipway command in
-	// backquotes, the callback adds flags to that command.
-	CompleteCommands func(message string) string
+	// Complete is an optional callback that adds the user's mode, app and stacks to each advised command before it is printed.
+	Complete func(diag.Command) diag.Command
 
 	// log is Err's underlying writer if Err is a log, such as a pipe or a file. It is nil if Live is true.
 	log *pipeWriter
@@ -167,12 +166,9 @@ func (s *Streams) Filter(through func(io.Writer) io.Writer) {
 	s.unfiltered, s.Err.Writer = s.Err.Writer, through(s.Err.Writer)
 }
 
-// hint returns the message after the optional callback CompleteCommands has added flags to the commands that the message suggests.
-func (s *Streams) hint(message string) string {
-	if s.CompleteCommands == nil {
-		return message
-	}
-	return s.CompleteCommands(message)
+// hint returns a message with its advised commands as the user has to type them.
+func (s *Streams) hint(message string, advised diag.Advised) string {
+	return advised.Of(message).WithSpelled().Complete(s.Complete).Plain
 }
 
 // isSet reports whether an environment variable's value means true. As in CI systems, that is any value except "", "0" and "false".

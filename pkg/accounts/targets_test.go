@@ -63,7 +63,7 @@ func TestAMissingTargetIsDistinguishedFromADeniedCheck(t *testing.T) {
 		var missing *asset.MissingTargetError
 		var denied *asset.CheckDeniedError
 		switch {
-		case errors.As(err, &missing) && c.missing && strings.Contains(missing.Next, "bootstrap --direct"):
+		case errors.As(err, &missing) && c.missing && strings.Contains(missing.Next.Plain, "bootstrap --direct"):
 		case errors.As(err, &denied) && denied.Action == c.denied:
 		case err == nil && c.status == http.StatusOK:
 		default:

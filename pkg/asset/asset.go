@@ -73,6 +73,8 @@ type Outcome struct {
 	Status Status `json:"status"`
 	// Reason says why the asset was skipped, or is a warning about an asset that was published.
 	Reason string `json:"reason,omitempty"`
+	// Advised has the commands that Reason advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// Bytes is the size of the object, 0 when nothing was written.
 	Bytes        int64      `json:"bytes,omitempty"`
 	Destinations []Location `json:"destinations,omitempty"`
@@ -168,8 +170,9 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 func published(a assembly.Asset, size int64, to []Location) Outcome {
 	out := Outcome{Status: Published, Bytes: size, Destinations: to}
 	if IsEmptyZip(contentType(a), size) {
-		out.Reason = "the archive of " + label(a) + " is empty; if its bundling was interrupted, delete " + a.Path +
-			", run `slipway publish-assets` and deploy again"
+		reason := diag.Say("the archive of ", label(a), " is empty; if its bundling was interrupted, delete ", a.Path,
+			", run ", diag.Slipway("publish-assets"), " and deploy again")
+		out.Reason, out.Advised = reason.Plain, reason.Advised
 	}
 	return out
 }

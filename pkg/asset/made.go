@@ -27,8 +27,7 @@ func Check(a assembly.Asset) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "asset_unusable", Summary: "the asset " + label(a) + " cannot be published",
 		Detail: "it is built by a command, and a control plane does not run commands",
-		Next:   "Put it into the assembly with `slipway synth --images`, or use `slipway deploy`.",
-	}}
+	}}.WithNext("Put it into the assembly with ", diag.Slipway("synth").Flags("--images"), ", or use ", diag.Slipway("deploy"), ".")
 }
 
 // Make generates an asset's file by running the asset's command. Like the CDK CLI, it runs the command in the directory of the asset

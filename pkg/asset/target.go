@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Target is an S3 bucket or an ECR repository to which assets are published. Exactly one of Bucket and Repository is set.
@@ -50,7 +51,7 @@ type TargetChecker interface {
 type MissingTargetError struct {
 	Target Target
 	// Next tells the user how to create the missing bucket or repository.
-	Next string
+	Next diag.Text
 }
 
 // Summary returns a message that names the missing bucket or repository, its account and its region.
@@ -59,7 +60,10 @@ func (e *MissingTargetError) Summary() string {
 }
 
 // Error implements error.
-func (e *MissingTargetError) Error() string { return e.Summary() + ". " + e.Next }
+func (e *MissingTargetError) Error() string { return e.Summary() + ". " + e.Next.Plain }
+
+// AdvisedCommands implements diag.Advisor.
+func (e *MissingTargetError) AdvisedCommands() diag.Advised { return e.Next.Advised }
 
 // CheckDeniedError reports that AWS denied the request that checks whether an asset bucket or repository exists.
 type CheckDeniedError struct {

@@ -79,11 +79,14 @@ type decoder struct {
 	found    diag.Diagnostics
 }
 
-// The advice that the diagnostics give to the user.
-const (
-	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json with `slipway state versions STACK` and `slipway state restore STACK VERSION`, or correct this field by hand, then run the command again."
-	nextUnread  = "This is a preview only: deploy and destroy refuse this state until it is repaired."
-)
+// nextUnread is the advice for a damaged state that a command only shows.
+const nextUnread = "This is a preview only: deploy and destroy refuse this state until it is repaired."
+
+// nextRestore returns the advice for a damaged state.
+func nextRestore() diag.Text {
+	return diag.Say("Nothing was changed. Restore the last good version of the stack's state.json with ", diag.Slipway("state versions", "STACK"),
+		" and ", diag.Slipway("state restore", "STACK", "VERSION"), ", or correct this field by hand, then run the command again.")
+}
 
 func (d *decoder) damage(logicalID, path, want string, got any, there bool) {
 	found := "missing"
@@ -94,20 +97,20 @@ func (d *decoder) damage(logicalID, path, want string, got any, there bool) {
 }
 
 func (d *decoder) report(logicalID, path, detail string) {
-	next := nextRestore
+	next := nextRestore()
 	if d.severity == diag.Warning {
-		next = nextUnread
+		next = diag.Say(nextUnread)
 	}
 	d.found = append(d.found, diag.Diagnostic{
 		Severity: d.severity, Code: "state_damaged", Stack: d.stack, LogicalID: Printable(logicalID), Path: Printable(path),
-		Summary: "the state is damaged", Detail: detail, Next: next,
-	})
+		Summary: "the state is damaged", Detail: detail,
+	}.WithNext(next))
 }
 
 func notJSON(what string, err error) error {
 	return &DamagedError{Diagnostics: diag.Diagnostics{{
-		Severity: diag.Error, Code: "state_damaged", Summary: what + " is not JSON", Detail: err.Error(), Next: nextRestore,
-	}}}
+		Severity: diag.Error, Code: "state_damaged", Summary: what + " is not JSON", Detail: err.Error(),
+	}}.WithNext(nextRestore())}
 }
 
 func (d *decoder) decodeState(data []byte) (*Record, error) {
@@ -120,8 +123,8 @@ func (d *decoder) decodeState(data []byte) (*Record, error) {
 	if !ok {
 		return nil, &DamagedError{Diagnostics: diag.Diagnostics{{
 			Severity: diag.Error, Code: "state_damaged", Summary: "the state is damaged",
-			Detail: "it must be an object, and is " + jsonvalue.Kind(v), Next: nextRestore,
-		}}}
+			Detail: "it must be an object, and is " + jsonvalue.Kind(v),
+		}}.WithNext(nextRestore())}
 	}
 	rec := &Record{}
 	// Read the name first, because every later diagnostic includes it.

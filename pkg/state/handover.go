@@ -49,15 +49,14 @@ func (r *Record) SetHandover(h *Handover) {
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
 	name := withoutEnvironment(stack)
 	way := "to"
-	again := "slipway export " + OutermostStack(stack)
+	command := "export"
 	if h.Command == "import" {
-		way, again = "from", "slipway migrate "+OutermostStack(stack)
+		way, command = "from", "migrate"
 	}
 	return diag.Diagnostics{{
 		Severity: severity, Code: "stack_in_transit", Stack: name, Summary: "stack " + name + " is being migrated " + way + " CloudFormation",
 		Detail: "run " + cmp.Or(h.RunID, "(unknown)") + " started the migration and did not finish it",
-		Next:   "`" + again + "` finishes it, or rolls it back with --abort.",
-	}}
+	}}.WithNext(diag.Slipway(command).On(diag.Address(OutermostStack(stack))), " finishes it, or rolls it back with --abort.")
 }
 
 // Former has the values that AWS::StackName and AWS::StackId had under CloudFormation. They are kept because resource names derive from

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
@@ -39,27 +40,32 @@ func (e *LockedError) Summary() string {
 }
 
 // Error describes the lock's holder, the operation, when the lock was acquired and when it expires. It also tells the user what to do.
-func (e *LockedError) Error() string {
+func (e *LockedError) Error() string { return e.message().Plain }
+
+// AdvisedCommands implements diag.Advisor.
+func (e *LockedError) AdvisedCommands() diag.Advised { return e.message().Advised }
+
+func (e *LockedError) message() diag.Text {
 	stack := Printable(withoutEnvironment(e.Stack))
 	region := Printable(e.Region)
-	unlock := fmt.Sprintf("`slipway force-unlock %s`", Printable(e.Stack))
+	unlock := diag.Slipway("force-unlock").On(diag.Address(Printable(e.Stack)))
 	if e.Standing.Unreadable {
-		return fmt.Sprintf("stack %s in %s is locked by an unreadable lock file: make sure that no deploy of the stack is running, then run %s",
+		return diag.Sayf("stack %s in %s is locked by an unreadable lock file: make sure that no deploy of the stack is running, then run %s",
 			stack, region, unlock)
 	}
 	until := time.UnixMilli(e.Holder.ExpiresAt)
 	what := e.Summary()
 	if e.Expired() {
-		return fmt.Sprintf("%s; the lock expired %s ago (%s), but its owner may still be working, since not every tool renews its locks: make sure that it is not, then run %s",
+		return diag.Sayf("%s; the lock expired %s ago (%s), but its owner may still be working, since not every tool renews its locks: make sure that it is not, then run %s",
 			what, round(e.Now.Sub(until)), stamp(e.Holder.ExpiresAt), unlock)
 	}
-	advice := "wait for it, or, if its owner is dead, run " + unlock
+	advice := diag.Say("wait for it, or, if its owner is dead, run ", unlock)
 	if _, ours := layout.RunOfOwner(e.Holder.Owner); ours {
 		// A Slipway command holds the lock, so don't advise a force-unlock. If that command has died, a force-unlock would skip its
 		// recovery. If it is still running, two commands could change the stack at once.
-		advice = "wait for it, or cancel it in the mode or control plane that started it; if it has died, the next deploy there recovers it"
+		advice = diag.Say("wait for it, or cancel it in the mode or control plane that started it; if it has died, the next deploy there recovers it")
 	}
-	return fmt.Sprintf("%s, until %s (%s left): %s", what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), advice)
+	return diag.Sayf("%s, until %s (%s left): %s", what, stamp(e.Holder.ExpiresAt), round(until.Sub(e.Now)), advice)
 }
 
 // Who describes the lock's holder and operation.

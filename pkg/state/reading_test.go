@@ -60,7 +60,7 @@ func TestALenientReadWarnsThatItIsAPreview(t *testing.T) {
 		t.Errorf("got %+v, %v, want one warning with the next step %q", found, err, nextUnread)
 	}
 	var damaged *DamagedError
-	if _, err := Decode(data); !errors.As(err, &damaged) || damaged.Diagnostics[0].Next != nextRestore {
+	if _, err := Decode(data); !errors.As(err, &damaged) || damaged.Diagnostics[0].Next != nextRestore().Plain {
 		t.Errorf("the refusal is %v", err)
 	}
 }

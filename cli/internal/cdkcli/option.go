@@ -45,7 +45,7 @@ const (
 type Flag struct{ Name, Value string }
 
 // A translation returns the flags for a value of the named option, or the advice for a value that Slipway refuses.
-type translation func(name, value string) (flags []Flag, advice string)
+type translation func(name, value string) (flags []Flag, advice []any)
 
 // Options returns the options that the CDK CLI has for a command such as "deploy", including the global ones.
 func Options(command string) []Option {
@@ -109,10 +109,10 @@ func (o Option) Translate(source, value string) ([]Flag, error) {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_usage", Summary: source + " must be true or false"}}
 	}
 	flags, advice := o.becomes(o.Name(), value)
-	if advice != "" {
+	if advice != nil {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Code: "unsupported_cdk_option", Summary: "Slipway can't do what " + source + " asks for", Next: advice,
-		}}
+			Severity: diag.Error, Code: "unsupported_cdk_option", Summary: "Slipway can't do what " + source + " asks for",
+		}}.WithNext(advice...)
 	}
 	return flags, nil
 }
@@ -120,37 +120,37 @@ func (o Option) Translate(source, value string) ([]Flag, error) {
 func isBoolean(value string) bool { return value == "true" || value == "false" }
 
 // same translates to the flag of the same name.
-func same(name, value string) ([]Flag, string) { return []Flag{{name, value}}, "" }
+func same(name, value string) ([]Flag, []any) { return []Flag{{name, value}}, nil }
 
 // inverted translates a switch to the flag that has "no-" before its name.
-func inverted(name, value string) ([]Flag, string) {
-	return []Flag{{"no-" + name, fmt.Sprint(value == "false")}}, ""
+func inverted(name, value string) ([]Flag, []any) {
+	return []Flag{{"no-" + name, fmt.Sprint(value == "false")}}, nil
 }
 
 // noEffect is for an option that asks for what Slipway does anyway, or that tunes a step which Slipway does not have.
-func noEffect(_, _ string) ([]Flag, string) { return nil, "" }
+func noEffect(_, _ string) ([]Flag, []any) { return nil, nil }
 
 // renamed passes the value to flags with other names.
 func renamed(names ...string) translation {
-	return func(_, value string) (flags []Flag, _ string) {
+	return func(_, value string) (flags []Flag, _ []any) {
 		for _, name := range names {
 			flags = append(flags, Flag{name, value})
 		}
-		return flags, ""
+		return flags, nil
 	}
 }
 
 func sets(name, value string) translation {
-	return func(_, _ string) ([]Flag, string) { return []Flag{{name, value}}, "" }
+	return func(_, _ string) ([]Flag, []any) { return []Flag{{name, value}}, nil }
 }
 
-func refused(advice string) translation {
-	return func(_, _ string) ([]Flag, string) { return nil, advice }
+func refused(advice ...any) translation {
+	return func(_, _ string) ([]Flag, []any) { return nil, advice }
 }
 
 // when applies one translation to a particular value, and another to the rest.
 func when(particular string, then, otherwise translation) translation {
-	return func(name, value string) ([]Flag, string) {
+	return func(name, value string) ([]Flag, []any) {
 		if value == particular {
 			return then(name, value)
 		}
@@ -163,18 +163,18 @@ func ifOff(then translation) translation { return when("false", then, noEffect) 
 
 // oneOf refuses any value other than the given ones.
 func oneOf(choices map[string]translation) translation {
-	return func(name, value string) ([]Flag, string) {
+	return func(name, value string) ([]Flag, []any) {
 		if chosen, ok := choices[value]; ok {
 			return chosen(name, value)
 		}
-		return nil, "Its value is not one that cdk knows: " + strings.Join(slices.Sorted(maps.Keys(choices)), ", ") + "."
+		return nil, []any{"Its value is not one that cdk knows: ", strings.Join(slices.Sorted(maps.Keys(choices)), ", "), "."}
 	}
 }
 
 // pair is like same, for a value of the form KEY=VALUE.
-func pair(name, value string) ([]Flag, string) {
+func pair(name, value string) ([]Flag, []any) {
 	if !strings.Contains(value, "=") {
-		return nil, "Write its value as KEY=VALUE."
+		return nil, []any{"Write its value as KEY=VALUE."}
 	}
 	return same(name, value)
 }

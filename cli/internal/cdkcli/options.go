@@ -3,6 +3,8 @@ package cdkcli
 import (
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // sharedCommands are the commands that have the same purpose in the CDK CLI and in Slipway. Its bootstrap, gc and migrate have another.
@@ -14,24 +16,25 @@ var sharedCommands = []string{
 func IsShared(command string) bool { return slices.Contains(sharedCommands, command) }
 
 // CommandAdvice returns what to use instead of a command of the CDK CLI that Slipway lacks, or "" for any other word.
-func CommandAdvice(command string) string {
+func CommandAdvice(command string) diag.Text {
 	switch {
 	case command == "context":
-		return "Use `cdk context`. Slipway reads and writes the same cdk.context.json, and looks up a value again after you reset it."
+		return diag.Say("Use `cdk context`. Slipway reads and writes the same cdk.context.json, and looks up a value again after you reset it.")
 	case command == "validate":
-		return "`slipway synth` runs the CDK's validator and your validation plugins. " +
-			"`slipway deploy --dry-run` also checks the templates against the resource schemas and the account."
+		return diag.Say(diag.Slipway("synth"), " runs the CDK's validator and your validation plugins. ",
+			diag.Slipway("deploy").Flags("--dry-run"), " also checks the templates against the resource schemas and the account.")
 	case slices.Contains(strings.Fields("ack acknowledge cli-telemetry doc docs explore flags init lsp metadata notices"), command):
-		return "Use `cdk " + command + "`. Slipway deploys the same projects as the CDK CLI."
+		return diag.Say("Use `cdk ", command, "`. Slipway deploys the same projects as the CDK CLI.")
 	}
-	return ""
+	return diag.Text{}
 }
 
 var (
 	dryRun        = sets("dry-run", "true")
-	watchesAlarms = refused("Watch the alarms in the bake step of a rollout: `slipway rollout --help`.")
+	watchesAlarms = refused("Watch the alarms in the bake step of a rollout: ", diag.Slipway("rollout").Flags("--help"), ".")
 	tunesService  = refused("Slipway does not hotswap. Set the deployment's limits on the service in the app.")
-	noToolkit     = refused("Slipway creates no bootstrap stack. `slipway bootstrap --help` describes what it installs, and `cdk bootstrap` still works beside it.")
+	noToolkit     = refused("Slipway creates no bootstrap stack. ",
+		diag.Slipway("bootstrap").Flags("--help"), " describes what it installs, and `cdk bootstrap` still works beside it.")
 )
 
 // options has every option of the CDK CLI for the shared commands. A test compares it with the installed CDK CLI. On a command line, a
@@ -102,7 +105,8 @@ var options = []Option{
 		"direct":             noEffect,
 		"change-set":         noEffect,
 		"prepare-change-set": dryRun,
-		"execute-change-set": refused("There are no change sets. Save a plan with `slipway plan -o plan.json`, and deploy it with `slipway deploy --plan plan.json`."),
+		"execute-change-set": refused("There are no change sets. Save a plan with ",
+			diag.Slipway("plan").Option("-o", "plan.json"), ", and deploy it with ", diag.Slipway("deploy").Option("--plan", "plan.json"), "."),
 	})},
 	{names: "monitoring-time-minutes", commands: "deploy", TakesValue: true, becomes: watchesAlarms},
 	{names: "no-rollback R", commands: "deploy", becomes: same},
@@ -129,7 +133,7 @@ var options = []Option{
 	{names: "security-only", commands: "diff", becomes: same},
 	{names: "template", commands: "diff", TakesValue: true, becomes: refused("Slipway compares the app with the deployed stacks. To compare it with a file, use `cdk diff --template`, which needs no deployed stack.")},
 
-	{names: "record-resource-mapping", commands: "import", TakesValue: true, Variable: Guard, becomes: refused("--dry-run shows what would be imported. `slipway import --help` describes the file for --resource-mapping.")},
+	{names: "record-resource-mapping", commands: "import", TakesValue: true, Variable: Guard, becomes: refused("--dry-run shows what would be imported. ", diag.Slipway("import").Flags("--help"), " describes the file for --resource-mapping.")},
 	{names: "resource-mapping m", commands: "import", TakesValue: true, becomes: same},
 	{names: "resource-mapping-inline", commands: "import", TakesValue: true, becomes: same},
 	{names: "rollback", commands: "import", becomes: noEffect},
@@ -152,7 +156,7 @@ var options = []Option{
 
 	{names: "exclusively e", commands: "synth", becomes: noEffect},
 	{names: "staging", commands: "synth", becomes: ifOff(refused("Slipway reads only assets that are in the cloud assembly. For the SAM CLI, use `cdk synth --no-staging`."))},
-	{names: "watch", commands: "synth", becomes: ifOn(refused("Use `cdk synth --watch`, or `slipway watch --dry-run` to see the plan after each change."))},
+	{names: "watch", commands: "synth", becomes: ifOn(refused("Use `cdk synth --watch`, or ", diag.Slipway("watch").Flags("--dry-run"), " to see the plan after each change."))},
 
 	// Scripts pass these options to commands that don't have them, and cdk only warns. None of them approves anything.
 	{names: "all", commands: "list synth", becomes: noEffect, Variable: ReadElsewhere},

@@ -95,10 +95,9 @@ func (book *Addresses) AppPlaces(ctx context.Context) ([]Place, error) {
 	if err != nil {
 		return nil, append(diag.From(err), diag.Diagnostic{
 			Severity: diag.Error, Code: "app_unavailable", Summary: "it is not known which stacks belong to this app",
-			Next: "Name a stack. The command then needs no app. `slipway state list` shows the names.",
-		})
+		}.WithNext("Name a stack. The command then needs no app. ", diag.Slipway("state list"), " shows the names."))
 	}
-	const next = "Name a stack. `slipway state list` shows the stacks that have been deployed."
+	next := diag.Say("Name a stack. ", diag.Slipway("state list"), " shows the stacks that have been deployed.")
 	if book.addressed == nil {
 		return nil, refusal("invalid_usage", "no stack was named, and there is no app in this directory", next)
 	}
@@ -186,8 +185,7 @@ func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([
 	if err != nil && (a.IsPath() || a.isGlob() || q.constructs() || inPreview) {
 		return nil, append(diag.From(err), diag.Diagnostic{
 			Severity: diag.Error, Code: "app_unavailable", Summary: a.Name + " can't be looked up without the app",
-			Next: "Use the stack's name instead. `slipway state list` shows the names.",
-		})
+		}.WithNext("Use the stack's name instead. ", diag.Slipway("state list"), " shows the names."))
 	}
 	var places []Place
 	mayBeConstruct := a.first != a.Name
@@ -246,7 +244,8 @@ func (book *Addresses) stacksInApp(ctx context.Context, q Query, a parsedAddress
 	}
 	switch {
 	case len(atPath) > 1:
-		return nil, refusal("ambiguous_stack", a.text+" matches several stacks of the app", "Use the stack's name. `slipway list --long` shows the names.")
+		return nil, refusal("ambiguous_stack", a.text+" matches several stacks of the app",
+			"Use the stack's name. ", diag.Slipway("list").Flags("--long"), " shows the names.")
 	case len(atPath) == 1:
 		return book.byName(ctx, a, atPath[0], true)
 	case isName:
@@ -328,11 +327,10 @@ func (book *Addresses) noMatch(a parsedAddress, stacks []*assembly.Stack) error 
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "stack_not_found", Summary: fmt.Sprintf("no stack matches %q%s", a.text, book.Scope),
 		Detail: "the app has " + cmp.Or(Abridged(collections.Map(stacks, func(s *assembly.Stack) string { return s.DisplayName })), "no stacks"),
-		Next:   "`slipway list` shows the stacks.",
-	}
+	}.WithNext(diag.Slipway("list"), " shows the stacks.")
 	if book.addressed == nil {
 		d.Detail = "globs and --preview select among the stacks of an app, and there is no app in this directory"
-		d.Next = "Run the command in the app's directory, or give only a stack's name. `slipway state list` shows the names."
+		d = d.WithNext("Run the command in the app's directory, or give only a stack's name. ", diag.Slipway("state list"), " shows the names.")
 	}
 	return diag.Diagnostics{d}
 }

@@ -46,8 +46,7 @@ func (book *Addresses) withoutApp(ctx context.Context, a parsedAddress) ([]Place
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: "stack_not_found", Summary: fmt.Sprintf("no stack matches %q%s", a.text, book.Scope),
 			Detail: "there is no app in this directory, so a glob matches the names of the deployed stacks",
-			Next:   "`slipway state list` shows the names.",
-		}}
+		}}.WithNext(diag.Slipway("state list"), " shows the names.")
 	case glob != a.Name:
 		names := collections.SortUnique(collections.Map(found, func(ref addrs.StackRef) string { return ref.Name }))
 		address := texts.ForShell(texts.JoinNonEmpty("/", a.Account, a.Region, glob))

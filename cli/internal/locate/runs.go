@@ -73,8 +73,7 @@ func (s Scope) ResolveRun(ctx context.Context, plane Plane, log runlog.Store, wo
 		return runlog.Header{}, fmt.Errorf("%w: %w", ErrNoRun, diag.Diagnostics{{
 			Severity: diag.Error, Code: "run_not_found", Summary: fmt.Sprintf("run %q was not found", word),
 			Detail: "there is no run with that ID, and no run of a stack with that name" + Scope{Account: s.Account}.String(),
-			Next:   "`slipway runs list` shows the runs, and `slipway rollout list` the rollouts.",
-		}})
+		}}.WithNext(diag.Slipway("runs list"), " shows the runs, and ", diag.Slipway("rollout list"), " the rollouts."))
 	}
 	var ids []string
 	for _, h := range found[:min(len(found), 5)] {
@@ -179,7 +178,7 @@ func (s Scope) LatestToDiagnose(ctx context.Context, log runlog.Store, principal
 		return elsewhere || (!slices.Contains(deploying, h.Command) && !failed)
 	})
 	if len(latest) == 0 {
-		return "", refusal("run_not_found", "there is no recent run", "`slipway runs list` shows the runs.")
+		return "", refusal("run_not_found", "there is no recent run", diag.Slipway("runs list"), " shows the runs.")
 	}
 	rank := func(h runlog.Header) int {
 		root := roots[h.Root]

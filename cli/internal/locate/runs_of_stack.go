@@ -41,17 +41,16 @@ func (s Scope) FindRun(ctx context.Context, plane Plane, log runlog.Store, stack
 		if h, err := s.rejectedPlan(ctx, log, stack); err != nil || h.RunID != "" {
 			return h, nil, err
 		}
-		next := "`slipway state list` shows the stacks that have been deployed."
+		next := diag.Say(diag.Slipway("state list"), " shows the stacks that have been deployed.")
 		if stack == "prune" {
-			next = "To delete events, name their stack: `slipway events prune STACK`."
+			next = diag.Say("To delete events, name their stack: ", diag.Slipway("events prune", "STACK"), ".")
 		}
 		return runlog.Header{}, nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Code:     "run_not_found",
 			Summary:  fmt.Sprintf("stack %q has no runs", stack),
 			Detail:   "it has not been deployed here" + s.String(),
-			Next:     next,
-		}}
+		}}.WithNext(next)
 	}
 	if err := Unambiguous(stack, candidates); err != nil {
 		return runlog.Header{}, nil, err
@@ -69,8 +68,7 @@ func (s Scope) runOfStack(ctx context.Context, plane Plane, log runlog.Store, st
 	missing := diag.Diagnostics{{
 		Severity: diag.Error, Code: "run_not_found", Stack: stack,
 		Summary: fmt.Sprintf("stack %q has no run %q", stack, word),
-		Next:    "`slipway events " + addrs.InCommand(s.filter(stack)) + "` shows the latest run and names the others.",
-	}}
+	}}.WithNext(diag.Slipway("events").On(s.filter(stack)), " shows the latest run and names the others.")
 	h, err := s.ResolveRun(ctx, plane, log, word)
 	if errors.Is(err, ErrNoRun) {
 		return h, nil, missing

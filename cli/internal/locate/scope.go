@@ -129,11 +129,10 @@ func (s Scope) Find(ctx context.Context, states stackstate.Bucket, name string) 
 func (s Scope) noState(ctx context.Context, states stackstate.Bucket, name string) error {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: codes.StackNotDeployed, Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
-		Next: "`slipway state list` shows the stacks that have been deployed.",
-	}
+	}.WithNext(diag.Slipway("state list"), " shows the stacks that have been deployed.")
 	if runID := s.lockingRun(ctx, states, name); runID != "" {
 		d.Detail = "its first run has not saved any yet; that run is in progress or was interrupted, and may have created resources"
-		d.Next = "`slipway runs show " + runID + "` shows what it has done. If it was interrupted, deploy again to recover it."
+		d = d.WithNext(diag.Slipway("runs show", runID), " shows what it has done. If it was interrupted, deploy again to recover it.")
 	}
 	if s.Account != "" && name != "" {
 		elsewhere, err := Scope{Region: s.Region}.Deployed(ctx, states, name)

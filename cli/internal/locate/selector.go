@@ -117,7 +117,7 @@ func IsStack(s *assembly.Stack, ref addrs.StackRef) bool {
 	return s.Name == ref.Name && (s.Region == "" || s.Region == ref.Region) && (s.Account == "" || s.Account == ref.Account)
 }
 
-// refusal returns the error of a command that can't do what was asked.
-func refusal(code, summary, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Next: next}}
+// refusal returns the error of a command that can't do what was asked. next has the parts of diag.Say.
+func refusal(code, summary string, next ...any) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary}}.WithNext(next...)
 }

@@ -109,8 +109,7 @@ func (b Builder) confirm(ctx context.Context) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "not_approved", Summary: "the control plane was not built", Detail: "it was not approved",
-		Next: "For --direct, run `slipway bootstrap --direct`, which builds nothing. Otherwise " + installPackageAdvice,
-	}}
+	}}.WithNext("For --direct, run ", diag.Slipway("bootstrap").Flags("--direct"), ", which builds nothing. Otherwise ", installPackageAdvice)
 }
 
 func complete(dir string) bool {

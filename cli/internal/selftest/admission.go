@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -33,7 +34,7 @@ func (t *ControlPlane) admitted(ctx context.Context, submitted, uploaded string)
 		ask.Own = t.Account
 		if i := slices.Index(policy.Explain(ask), ""); i < 0 || policy.Rules[i].Approval != nil {
 			c.Detail = fmt.Sprintf("no rule lets %s %s %s* without an approval", ask.Who, ask.Command, StackPrefix)
-			c.Next = "Make this the first rule of the admission policy, with `slipway policy put FILE`: " + t.rule(policy)
+			c = c.WithNext("Make this the first rule of the admission policy, with ", diag.Slipway("policy put", "FILE"), ": ", t.rule(policy))
 			return c
 		}
 	}

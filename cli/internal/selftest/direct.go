@@ -53,9 +53,8 @@ func (d *Direct) reportLeftovers(ctx context.Context, r route) error {
 			region := entry.Value(file.Key, "region")
 			c := finding.Check{
 				Name: checkName + ": earlier test", Verdict: finding.Warning, Detail: "stack " + stack + " in " + region + " has not been destroyed",
-				Next: "Unless that test is still running, run " + d.destroyCommand(stack, region) + ".",
-			}
-			if stack != "" && !slices.Contains(d.checks, c) {
+			}.WithNext("Unless that test is still running, run ", d.destroyCommand(stack, region), ".")
+			if stack != "" && !slices.ContainsFunc(d.checks, func(known finding.Check) bool { return known.Detail == c.Detail }) {
 				d.checks = append(d.checks, c)
 			}
 		}

@@ -135,7 +135,7 @@ func TestAStackThatRemainsIsNamedByThisTestAndTheNext(t *testing.T) {
 	d := inSandbox(t, failingAt("delete Second"))
 	var command string
 	checks, err := d.Run(t.Context(), func(stacks []string) error {
-		command = d.destroyCommand(stacks[0], d.Region)
+		command = d.destroyCommand(stacks[0], d.Region).String()
 		return nil
 	})
 	if failed := failures(checks); err != nil || len(failed) != 1 || !strings.Contains(failed[0].Next, command) {

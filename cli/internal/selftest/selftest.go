@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
@@ -134,7 +135,8 @@ func (t *Test) runLifecycle(ctx context.Context, r route) {
 		stopping = r.stop(ctx)
 	}
 	if err := errors.Join(stopping, t.destroy(ctx, r)); err != nil {
-		c = finding.Check{Name: c.Name, Detail: err.Error(), Next: "If the stack remains, run " + t.destroyCommand(r.stack, t.Region) + "."}
+		c = finding.Check{Name: c.Name, Detail: err.Error(), Advised: diag.AdvisedBy(err)}.
+			WithNext("If the stack remains, run ", t.destroyCommand(r.stack, t.Region), ".")
 	}
 	t.require(c)
 }
@@ -157,11 +159,13 @@ func (t *Test) runStep(ctx context.Context, r route, s step) finding.Check {
 	case ctx.Err() != nil:
 		return interrupted
 	case id == "":
-		return finding.Check{Name: c.Name, Detail: err.Error(), Next: "Run `slipway doctor`, which checks your setup and your permissions."}
+		return finding.Check{Name: c.Name, Detail: err.Error(), Advised: diag.AdvisedBy(err)}.
+			WithNext("Run ", diag.Slipway("doctor"), ", which checks your setup and your permissions.")
 	}
-	return finding.Check{Name: c.Name, Detail: err.Error(), Next: "Run `slipway diagnose " + id + "`. " + r.deployer + " must be allowed to manage " + s.manages + "."}
+	return finding.Check{Name: c.Name, Detail: err.Error(), Advised: diag.AdvisedBy(err)}.
+		WithNext("Run ", diag.Slipway("diagnose", id), ". ", r.deployer, " must be allowed to manage ", s.manages, ".")
 }
 
-func (t *Test) destroyCommand(stack, region string) string {
-	return "`slipway destroy " + addrs.InCommand(addrs.StackRef{Account: t.Account, Region: region, Name: stack}) + " --from-state`"
+func (t *Test) destroyCommand(stack, region string) diag.Command {
+	return diag.Slipway("destroy").On(addrs.StackRef{Account: t.Account, Region: region, Name: stack}).Flags("--from-state")
 }

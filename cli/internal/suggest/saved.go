@@ -62,12 +62,12 @@ func (s Saved) Load(runID string) (r Request, known bool) {
 }
 
 // CompleteCommand implements diagnosis.Reader.WithRequest.
-func (s Saved) CompleteCommand(runID, line string) (string, bool) {
+func (s Saved) CompleteCommand(runID string, advised diag.Command) (diag.Command, bool) {
 	r, known := s.Load(runID)
 	if !known {
-		return line, false
+		return advised, false
 	}
-	return r.completeCommand(s.cmd.Root(), line), true
+	return r.Complete(s.cmd.Root(), advised), true
 }
 
 // planID returns the ID under which the command-line arguments of a saved plan are stored. Like a run ID, it starts with a timestamp. The
@@ -97,10 +97,8 @@ func (s Saved) CheckFresh(file planfile.File, now []plan.StackView) error {
 	if len(stale) == 0 {
 		return nil
 	}
-	if command, known := s.CompleteCommand(planID(file), "slipway plan"); known {
-		for i := range stale {
-			stale[i].Next = "Nothing was changed. Create a new plan with `" + command + "`, and review it."
-		}
+	if command, known := s.CompleteCommand(planID(file), diag.Slipway("plan")); known {
+		stale = stale.WithNext("Nothing was changed. Create a new plan with ", command, ", and review it.")
 	}
 	return stale.Err()
 }

@@ -1,10 +1,9 @@
-// Package suggest completes the commands that Slipway suggests in its messages, so that they work on the same target, app and stacks as the
+// Package suggest completes the commands that Slipway advises (diag.Command), so that they work on the same target, app and stacks as the
 // user's command. Mode has the flags that select the target, Request has those of the app and the stacks, and Saved keeps the Request of
 // each recent run.
 package suggest
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,12 +12,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
-// modeFlag is a flag that selects where a command runs, such as --local. The text field is the flag as written on a command line, with a
-// leading space.
+// modeFlag is a flag that selects where a command runs, such as --local. text is the flag as written on a command line.
 type modeFlag struct {
 	name, text string
 	// value is set for the flags that the user has given.
@@ -49,23 +49,23 @@ func ModeOf(cmd *cobra.Command) (flags Mode) {
 		switch f := cmd.Flags().Lookup(name); {
 		case f == nil || !f.Changed:
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
-			flags = append(flags, modeFlag{name: name, text: " --" + name})
+			flags = append(flags, modeFlag{name: name, text: "--" + name})
 		default:
 			ofRequester := name == "profile" && !slices.Contains(approversCommands, cmd.Name())
 			for _, value := range FlagValues(f) {
-				flags = append(flags, modeFlag{name: name, text: " --" + name + "=" + ForShell(value), value: value, ofRequester: ofRequester})
+				flags = append(flags, modeFlag{name: name, text: "--" + name + "=" + ForShell(value), value: value, ofRequester: ofRequester})
 			}
 		}
 	}
 	return flags
 }
 
-// With adds a flag, unless the list already has a flag of that name.
-func (flags Mode) With(name, text string) Mode {
+// With adds a flag that takes no value, unless the list already has a flag of that name.
+func (flags Mode) With(name string) Mode {
 	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == name && f.onlyFor == "" }) {
 		return flags
 	}
-	return append(flags, modeFlag{name: name, text: text})
+	return append(flags, modeFlag{name: name, text: "--" + name})
 }
 
 // Without removes the flags with some names.
@@ -73,18 +73,17 @@ func (flags Mode) Without(names ...string) Mode {
 	return slices.DeleteFunc(slices.Clone(flags), func(f modeFlag) bool { return slices.Contains(names, f.name) })
 }
 
-// WithPlaneIn adds --plane-region for the commands that name another region, because --region alone also selects the control plane. The
-// advice of releases up to 0.7.0 names regions in that way.
+// WithPlaneIn adds --plane-region for the commands that name another region, because --region alone also selects the control plane.
 func (flags Mode) WithPlaneIn(region string) Mode {
 	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == "plane-region" }) {
 		return flags
 	}
-	return append(flags, modeFlag{name: "plane-region", text: " --plane-region=" + region, unlessIn: region})
+	return append(flags, modeFlag{name: "plane-region", text: "--plane-region=" + region, unlessIn: region})
 }
 
 // WithLocksIn adds the flags with which force-unlock reaches the locks in a control plane's state bucket.
 func (flags Mode) WithLocksIn(bucket string) Mode {
-	for _, f := range []modeFlag{{name: "direct", text: " --direct"}, {name: "state-bucket", text: " --state-bucket=" + ForShell(bucket)}} {
+	for _, f := range []modeFlag{{name: "direct", text: "--direct"}, {name: "state-bucket", text: "--state-bucket=" + ForShell(bucket)}} {
 		f.onlyFor = "force-unlock"
 		if !slices.Contains(flags, f) {
 			flags = append(flags, f)
@@ -93,56 +92,61 @@ func (flags Mode) WithLocksIn(bucket string) Mode {
 	return flags
 }
 
-// namesOtherRegion reports whether a command on stacks has --region with another value than the given one.
-func namesOtherRegion(words []string, region string) bool {
-	i := slices.Index(words, "--region")
-	return i >= 0 && i+1 < len(words) && words[i+1] != region && words[0] != "doctor" && !hasFlag(words, "direct")
-}
-
-// QuotedCommand matches a command that a message suggests in backquotes.
-var QuotedCommand = regexp.MustCompile("`slipway [a-z][^`\n]*`")
-
-// Complete adds the flags, such as --local, to each slipway command that the message suggests in backquotes. It skips flags that the
-// suggested command already has.
-func (flags Mode) Complete(message string) string {
-	return QuotedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
-		command := strings.Trim(quoted, "`")
-		words := strings.Fields(command)[1:]
-		approvesRun := len(words) > 2 && words[1] == "approve" && run.ValidRunID(words[2])
-		for _, f := range flags {
-			if (f.ofRequester && approvesRun) || (f.name == "account" && addrs.NamesOtherAccount(words, f.value)) {
-				continue
-			}
-			if f.onlyFor != "" && f.onlyFor != words[0] {
-				continue
-			}
-			if takesFlag(words, f.name) && (f.unlessIn == "" || namesOtherRegion(words, f.unlessIn)) {
-				command += f.text
-			}
+// Complete adds the flags, such as --local, that an advised command needs and does not have.
+func (flags Mode) Complete(advised diag.Command) diag.Command {
+	completed := advised
+	for _, f := range flags {
+		if f.appliesTo(advised) && takesFlag(advised, f.name) {
+			completed = completed.Append(typed(f.text))
 		}
-		return "`" + command + "`"
-	})
+	}
+	return completed
 }
 
-// takesFlag reports whether the named flag, such as "local" or "region", should be added to a command that Slipway suggests. words holds
-// the words of that command after "slipway".
-func takesFlag(words []string, name string) bool {
-	has := func(name string) bool { return hasFlag(words, name) }
+// appliesTo reports whether the flag's value is right for a command.
+func (f modeFlag) appliesTo(c diag.Command) bool {
 	switch {
-	case has(name) || has("help") || slices.Contains([]string{"onboard", "schema", "show", "version"}, words[0]):
+	case f.ofRequester:
+		approvesRun := c.Path == "runs approve" && slices.ContainsFunc(c.Operands(), run.ValidRunID)
+		return !approvesRun
+	case f.name == "account":
+		return !addrs.NamesOtherAccount(c.Stacks(), f.value)
+	case f.onlyFor != "":
+		return c.Path == f.onlyFor
+	case f.unlessIn != "":
+		region, named := c.Lookup("--region")
+		return named && region != f.unlessIn && c.Path != "doctor" && !c.Has("--direct")
+	}
+	return true
+}
+
+// takesFlag reports whether an advised command accepts the flag with a name, such as "local" or "region", and does not have it yet.
+func takesFlag(c diag.Command, name string) bool {
+	path := strings.Fields(c.Path)
+	switch {
+	case c.Has("--"+name) || c.Has("--help") || slices.Contains([]string{"onboard", "schema", "show", "version"}, c.Path):
 		return false
-	case name == "local" && has("direct"), name == "direct" && has("local"):
+	case name == "local" && c.Has("--direct"), name == "direct" && c.Has("--local"):
 		return false
-	case words[0] == "sandbox":
+	case slices.Contains(path, "sandbox"):
 		return name == "local-dir"
-	case words[0] == "bootstrap":
+	case c.Path == "bootstrap":
 		// The bootstrap command always uses the caller's own credentials, so it gets no --direct, --account or --role-arn. It works in only
 		// one region, so it gets no --plane-region if it already has --region.
-		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !(name == "plane-region" && has("region"))
-	case slices.Contains(words[:min(len(words), 2)], "list"):
+		secondRegion := name == "plane-region" && c.Has("--region")
+		return !slices.Contains([]string{"direct", "account", "role-arn"}, name) && !secondRegion
+	case slices.Contains(path, "list"):
 		return name != "account" // Omit --account, so that a suggested list command also shows the stacks of other accounts.
 	}
 	return true
+}
+
+// typed returns the argument for a word of the user's command line, which is quoted for a shell.
+func typed(word string) diag.Arg {
+	if strings.HasPrefix(word, "--") {
+		return diag.Arg{Flag: word, Quoted: true}
+	}
+	return diag.Arg{Value: word, Quoted: true}
 }
 
 // Request holds a command's stack selection and app flags, quoted for a shell. A suggested command that runs the app must repeat these
@@ -194,55 +198,56 @@ func RequestOf(cmd *cobra.Command, more ...string) Request {
 	return r
 }
 
-// Complete adds the stack arguments and flags of the user's original command to each command that a message suggests in backquotes.
-func (r Request) Complete(root *cobra.Command, message string) string {
-	return QuotedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
-		return "`" + r.completeCommand(root, strings.Trim(quoted, "`")) + "`"
-	})
-}
-
-// completeCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
-// skips those that the suggested command does not accept, already has, or reverses.
-func (r Request) completeCommand(root *cobra.Command, line string) string {
-	target, rest, err := root.Find(strings.Fields(line)[1:])
-	// A saved plan already specifies its app.
-	if err != nil || (!TakesApp(target) && target.Flag("preview") == nil) || hasFlag(rest, "help") || hasFlag(rest, "plan") {
-		return line
+// Complete adds the stack arguments and flags of the user's original command to an advised command. It skips those that the advised
+// command does not accept, already has, or reverses.
+func (r Request) Complete(root *cobra.Command, advised diag.Command) diag.Command {
+	target, _, err := root.Find(strings.Fields(advised.Path))
+	if err != nil {
+		return advised
 	}
-	words := append([]string{line}, r.stacksFor(commandPath(target), rest)...)
+	runsApp := TakesApp(target) || target.Flag("preview") != nil
+	// A saved plan already specifies its app.
+	if !runsApp || advised.Has("--help") || advised.Has("--plan") {
+		return advised
+	}
+
+	completed := advised.Append(collections.Map(r.stacksFor(advised), typed)...)
 	for _, flag := range r.Flags {
 		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		selectsAgain := (name == "group" && len(advised.Args) > 0) || (name == "preview" && advised.Has("--group"))
 		switch {
-		case commandPath(target) == "destroy" && (name == "group" && len(rest) > 0 || hasFlag(rest, "group") && name == "preview"):
-			// Leave the flag out, because the suggested destroy command already says which stacks to destroy.
+		case advised.Path == "destroy" && selectsAgain:
+		// Leave the flag out, because the advised destroy command already says which stacks to destroy.
 		case name == "preview" && target.Flag(name) == nil:
-			// The suggested command has no --preview flag, so pass the preview's name as CDK context. Otherwise the app would synthesize
+			// The advised command has no --preview flag, so pass the preview's name as CDK context. Otherwise the app would synthesize
 			// its permanent stacks instead of the preview's temporary ones.
-			words = append(words, "--context="+stackgroup.ContextKey+"="+value)
-		case target.Flag(name) != nil && !hasFlag(rest, name) && !hasFlag(rest, strings.TrimPrefix(name, "no-")):
-			words = append(words, flag)
+			completed = completed.Append(typed("--context=" + stackgroup.ContextKey + "=" + value))
+		case target.Flag(name) != nil && !advised.Has("--"+name) && !advised.Has("--"+strings.TrimPrefix(name, "no-")):
+			completed = completed.Append(typed(flag))
 		}
 	}
-	return strings.Join(words, " ")
+	return completed
 }
 
-// stacksFor returns the stack arguments to copy from the user's command to a suggested command. They are copied only between commands of
-// the same kind: from destroy to destroy, or among deploy, diff, plan, rehearse and watch. If the suggested command already selects stacks,
+// stacksFor returns the stack arguments to copy from the user's command to an advised command. They are copied only between commands of
+// the same kind: from destroy to destroy, or among deploy, diff, plan, rehearse and watch. If the advised command already selects stacks,
 // only --exclusively is copied.
-func (r Request) stacksFor(command string, given []string) []string {
+func (r Request) stacksFor(advised diag.Command) []string {
 	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}
-	sameKind := slices.Contains(deploys, r.Command) && slices.Contains(deploys, command) || r.Command == "destroy" && command == "destroy"
-	if !sameKind {
+	bothDeploy := slices.Contains(deploys, r.Command) && slices.Contains(deploys, advised.Path)
+	bothDestroy := r.Command == "destroy" && advised.Path == "destroy"
+	if !bothDeploy && !bothDestroy {
 		return nil
 	}
-	selects := slices.ContainsFunc(given, func(word string) bool { return !strings.HasPrefix(word, "--") || word == "--all" })
-	return slices.DeleteFunc(slices.Clone(r.Stacks), func(word string) bool {
-		return slices.Contains(given, word) || selects && word != "--exclusively"
-	})
-}
 
-func hasFlag(words []string, name string) bool {
-	return slices.ContainsFunc(words, func(word string) bool { return word == "--"+name || strings.HasPrefix(word, "--"+name+"=") })
+	namesStacks := len(advised.Stacks())+len(advised.Operands()) > 0
+	selects := namesStacks || slices.ContainsFunc([]string{"--all", "--group", "--preview"}, advised.Has)
+	return slices.DeleteFunc(slices.Clone(r.Stacks), func(word string) bool {
+		if word == "--exclusively" {
+			return advised.Has(word)
+		}
+		return selects
+	})
 }
 
 // ForShell quotes text as one argument for a POSIX shell.

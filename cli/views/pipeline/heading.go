@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -37,9 +38,9 @@ func (r *Report) rolloutLines() string {
 	lines := "<p>Rollout " + code(r.Rollout.ID) + "</p>\n\n"
 	switch {
 	case r.Rollout.Approval != nil:
-		lines += "<p>It waits for an approval. " + code("slipway runs show "+r.Rollout.ID) + " prints the request with its plans.</p>\n\n"
+		lines += "<p>It waits for an approval. " + code(diag.Slipway("runs show", r.Rollout.ID).Line()) + " prints the request with its plans.</p>\n\n"
 	case r.Rollout.RunWait != nil:
-		lines += "<p>" + code(r.Rollout.RunWaitSentence()) + "</p>\n\n"
+		lines += "<p>" + code(r.Rollout.RunWaitSentence().Plain) + "</p>\n\n"
 	}
 	return lines
 }

@@ -195,3 +195,11 @@ func Split(line string) (words []string, _ error) {
 	}
 	return words, nil
 }
+
+// Commands returns the commands that an output advises, without their backquotes.
+func Commands(output string) (commands []string) {
+	for _, match := range quoted.FindAllStringSubmatch(output, -1) {
+		commands = append(commands, match[1])
+	}
+	return commands
+}

@@ -84,9 +84,8 @@ func (d Descriptor) CheckProtocol() error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.ControlPlaneOutdated, Summary: "the control plane is too old for this command line",
 		Detail: fmt.Sprintf("its release %s has protocol %d, and this command line needs protocol %d", d.Release, d.Protocol, Protocol),
-		Next: "An administrator can upgrade it with `slipway bootstrap`, or with the tool that has installed it, such as `sam deploy`. " +
-			"Until then, use the command line of the control plane's release.",
-	}}
+	}}.WithNext("An administrator can upgrade it with ", diag.Slipway("bootstrap"), ", or with the tool that has installed it, such as `sam deploy`. ",
+		"Until then, use the command line of the control plane's release.")
 }
 
 // Limit returns how many resource operations the control plane runs at once, or 0 if it has no limit. The limit is ConcurrencyLimit if that

@@ -110,8 +110,8 @@ func ExplainMissingBucket(ctx context.Context, cfg aws.Config, plane string, err
 		return fmt.Errorf("%w: %w", statebucket.ErrNone, served.Explain(missing))
 	case unread != nil:
 		missing.Detail += "; it is not known whether a control plane deploys to this account, because its execution role can't be read: " + unread.Error()
-		missing.Next = "Allow iam:GetRole and repeat the command, or ask the account's administrator. If a control plane deploys here, use the " +
-			"credentials of its account, without --direct. Only if none does, run `slipway bootstrap --direct --yes`."
+		missing = missing.WithNext("Allow iam:GetRole and repeat the command, or ask the account's administrator. If a control plane deploys here, use the ",
+			"credentials of its account, without --direct. Only if none does, run ", diag.Slipway("bootstrap").Flags("--direct", "--yes"), ".")
 		return fmt.Errorf("%w: %w", statebucket.ErrNone, diag.Diagnostics{missing})
 	}
 	return err

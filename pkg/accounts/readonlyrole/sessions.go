@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Sessions assumes the read-only roles of accounts with the user's own credentials. It keeps one session for each account. It does not
@@ -37,14 +38,14 @@ type Session struct {
 	// Config has the session's credentials, which are renewed before they expire.
 	Config aws.Config
 	// Command lets the user assume the role, if an administrator of the account runs it. It changes nothing that the role allows already.
-	Command string
+	Command diag.Command
 }
 
 // UnavailableError reports that STS has denied the role. STS does not say whether the role exists.
 type UnavailableError struct {
 	Account string
 	// Command is like Session.Command. It creates the role if necessary.
-	Command string
+	Command diag.Command
 }
 
 // Error implements error.
@@ -54,7 +55,7 @@ func (e *UnavailableError) Error() string {
 
 // Remedy returns a sentence that says how the user gets the role.
 func (e *UnavailableError) Remedy() string {
-	return "Ask an administrator of account " + e.Account + " to run `" + e.Command + "` there."
+	return "Ask an administrator of account " + e.Account + " to run " + e.Command.String() + " there."
 }
 
 // expiryWindow is the time before its expiry at which a session is renewed.
@@ -111,11 +112,11 @@ func (s *Sessions) identify(ctx context.Context, region string) error {
 
 // find assumes the role at the path "/", or else at the path of the control plane's roles.
 func (s *Sessions) find(ctx context.Context, account string) (Session, error) {
-	command := "slipway onboard --reader " + readerOf(*s.user) + " --region " + s.cfg.Region
+	command := diag.Slipway("onboard").Option("--reader", readerOf(*s.user)).Option("--region", s.cfg.Region)
 	session, err := s.start(ctx, account, "/")
 	if awscall.Denied(err) && s.Path != nil {
 		if rolePath := s.Path(ctx); rolePath != "" && rolePath != "/" {
-			command += " --role-path " + rolePath
+			command = command.Option("--role-path", rolePath)
 			session, err = s.start(ctx, account, rolePath)
 		}
 	}

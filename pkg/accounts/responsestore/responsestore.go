@@ -144,7 +144,8 @@ func (s Store) CheckRegion(ctx context.Context) *diag.Diagnostic {
 	}
 	if awscall.Code(err) == "NoSuchBucket" {
 		d.Detail += " does not exist"
-		d.Next = "Unless its subnets have a route to the internet, run `slipway bootstrap --direct --assets=false --region " + region + "` in account " + home.Owner + "."
+		bootstrap := diag.Slipway("bootstrap").Flags("--direct", "--assets=false").Option("--region", region)
+		*d = d.WithNext("Unless its subnets have a route to the internet, run ", bootstrap, " in account ", home.Owner, ".")
 		return d
 	}
 	d.Detail += " can't be read: " + awscall.Code(err)

@@ -82,8 +82,7 @@ func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choi
 		case at.presence == missing:
 			return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 				Severity: diag.Error, Code: "state_bucket_missing", Summary: "there is no state bucket " + c.Bucket, Detail: "it is named by " + c.From,
-				Next: "Correct the name, or create the bucket with `slipway bootstrap --direct --state-bucket " + c.Bucket + "`.",
-			}})
+			}}.WithNext("Correct the name, or create the bucket with ", diag.Slipway("bootstrap").Flags("--direct").Option("--state-bucket", c.Bucket), "."))
 		case at.presence == denied:
 			return Found{}, accessDeniedError(c.Bucket, account, at.err)
 		}
@@ -121,8 +120,7 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 		return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
 			Severity: diag.Error, Code: "state_bucket_missing", Summary: "account " + r.account + " has no state bucket",
 			Detail: "there is no bucket " + name + ", and no other bucket is configured",
-			Next:   "For --direct, create it with `slipway bootstrap --direct`. To use another bucket, pass --state-bucket.",
-		}})
+		}}.WithNext("For --direct, create it with ", diag.Slipway("bootstrap").Flags("--direct"), ". To use another bucket, pass --state-bucket."))
 	case now.presence == missing && before.presence == denied:
 		return Found{}, accessDeniedError(legacy, r.account, before.err)
 	case now.presence == missing:
@@ -188,8 +186,8 @@ func accessDeniedError(bucket, account string, err error) error {
 	return fmt.Errorf("looking at the state bucket: %w: %w", err, diag.Diagnostics{{
 		Severity: diag.Error, Code: "access_denied", Summary: "the state bucket " + bucket + " can't be used",
 		Detail: "the credentials of account " + account + " may not look at it, or it is another account's",
-		Next: "Callers of a control plane need no access to it: leave out --direct, or ask an administrator. " +
-			"Without a control plane, ask for s3:ListBucket on it, or name another bucket with --state-bucket. " +
-			"--direct does not use the roles of cdk bootstrap, so your credentials need more than that. `slipway doctor --direct` checks them.",
-	}})
+	}}.WithNext("Callers of a control plane need no access to it: leave out --direct, or ask an administrator. ",
+		"Without a control plane, ask for s3:ListBucket on it, or name another bucket with --state-bucket. ",
+		"--direct does not use the roles of cdk bootstrap, so your credentials need more than that. ",
+		diag.Slipway("doctor").Flags("--direct"), " checks them."))
 }

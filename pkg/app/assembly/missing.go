@@ -28,6 +28,5 @@ func (a *Assembly) CheckContext() error {
 		Code:     "context_missing",
 		Summary:  summary,
 		Detail:   "the app was still missing context when it was synthesized: " + texts.FirstFew(keys, namedKeys),
-		Next:     "Synthesize it from the app with `slipway synth`, which looks the context up, and commit cdk.context.json.",
-	}}
+	}}.WithNext("Synthesize it from the app with ", diag.Slipway("synth"), ", which looks the context up, and commit cdk.context.json.")
 }

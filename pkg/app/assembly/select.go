@@ -227,8 +227,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 		Code:     "stack_not_found",
 		Summary:  fmt.Sprintf("no stack matches %q", pattern),
 		Detail:   "the app has " + listing(asm),
-		Next:     "`slipway list` shows the stacks.",
-	}
+	}.WithNext(diag.Slipway("list"), " shows the stacks.")
 	if slices.ContainsFunc(asm.Stacks, func(s *Stack) bool { return strings.HasPrefix(s.DisplayName, pattern+"/") }) {
 		d.Next = fmt.Sprintf("'%s/**' selects the stacks in %[1]s.", pattern)
 	} else if near := nearest(asm, pattern); near != "" {

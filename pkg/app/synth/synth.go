@@ -145,8 +145,7 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 				Code:     "context_missing",
 				Summary:  "the app needs context that " + contextFile + " lacks, and lookups are turned off",
 				Detail:   strings.Join(slices.Sorted(maps.Keys(missing)), ", "),
-				Next:     "Run `slipway synth --lookups` with credentials for the account, and commit " + contextFile + ".",
-			}}
+			}}.WithNext("Run ", diag.Slipway("synth").Flags("--lookups"), " with credentials for the account, and commit ", contextFile, ".")
 		}
 		// If the app requests the same lookups as last time, running it again would not help.
 		if before != nil && maps.Equal(before, missing) {

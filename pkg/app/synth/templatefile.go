@@ -79,9 +79,8 @@ func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly
 	case template.IsEmpty(body): // A deploy would destroy the stack.
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: codes.NoResources, Summary: s.app + " has no Resources",
-			Next: "Add a resource. To see what removing the stack would delete, run " +
-				"`slipway destroy " + addrs.InCommand(addrs.StackRef{Name: name}) + " --from-state --dry-run`.",
-		}}
+		}}.WithNext("Add a resource. To see what removing the stack would delete, run ",
+			diag.Slipway("destroy").On(addrs.StackRef{Name: name}).Flags("--from-state", "--dry-run"), ".")
 	case s.opts.StackName == "" && s.opts.Notice != nil:
 		s.opts.Notice("The stack of " + s.app + " is named " + name + ". To choose another name, pass it as the STACK.")
 	}

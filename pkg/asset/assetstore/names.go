@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // DefaultQualifier is the qualifier that the CDK puts into the names of asset storage unless an app sets another.
@@ -43,19 +44,20 @@ func (s Storage) Targets(account, region string) []asset.Target {
 // HowToCreate returns a sentence that tells the user how to create a missing asset bucket or repository. Set redirected if the deploy would
 // publish to Slipway's own asset storage instead of the CDK's. That is true of a deploy with --direct into the account that owns the state
 // bucket.
-func HowToCreate(t asset.Target, redirected bool) string {
+func HowToCreate(t asset.Target, redirected bool) diag.Text {
 	is := func(s Storage) bool { return t.Bucket == s.Bucket || t.Repository == s.Repository }
 	qualifier, _, _ := strings.Cut(strings.TrimPrefix(cmp.Or(t.Bucket, t.Repository), "cdk-"), "-")
 	cdk := is(CDKNames(qualifier, t.Account, t.Region))
 	switch {
 	case cdk && redirected, is(OwnNames(t.Account, t.Region)):
-		return "Run `slipway bootstrap --direct --assets --region " + t.Region + "` to create asset storage."
+		return diag.Say("Run ", diag.Slipway("bootstrap").Flags("--direct", "--assets").Option("--region", t.Region), " to create asset storage.")
 	case !cdk:
-		return "Create the " + t.String() + ", or deploy the stack that creates it first. The app's stack synthesizer chooses this name."
+		return diag.Say("Create the ", t.String(), ", or deploy the stack that creates it first. The app's stack synthesizer chooses this name.")
 	}
-	command := "slipway onboard --assets-only --region " + t.Region
+
+	onboard := diag.Slipway("onboard").Flags("--assets-only").Option("--region", t.Region)
 	if qualifier != DefaultQualifier {
-		command += " --qualifier " + qualifier
+		onboard = onboard.Option("--qualifier", qualifier)
 	}
-	return "Run `" + command + "` with credentials of account " + t.Account + ". It creates the same asset storage as cdk bootstrap."
+	return diag.Say("Run ", onboard, " with credentials of account ", t.Account, ". It creates the same asset storage as cdk bootstrap.")
 }

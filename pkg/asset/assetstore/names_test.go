@@ -22,7 +22,7 @@ func TestTheAdviceNamesACommandThatCreatesTheTarget(t *testing.T) {
 		{"", "my-images", true, "Create the repository my-images"},
 	} {
 		target := asset.Target{Account: account, Region: region, Bucket: c.bucket, Repository: c.repository}
-		if got := HowToCreate(target, c.redirected); !strings.Contains(got, c.want) {
+		if got := HowToCreate(target, c.redirected).Plain; !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q in it", target, got, c.want)
 		}
 	}

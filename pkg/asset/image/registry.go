@@ -224,7 +224,8 @@ func registryError(ctx context.Context, at Place, err error) error {
 	switch {
 	case has(transport.NameUnknownErrorCode) || httpErr.StatusCode == http.StatusNotFound:
 		d.Code = codes.AssetStorageNotFound
-		d.Next = "Create the repository " + at.Repository + ". `slipway onboard --assets-only` and `cdk bootstrap` create the one that CDK apps use by default."
+		d = d.WithNext("Create the repository ", at.Repository, ". ",
+			diag.Slipway("onboard").Flags("--assets-only"), " and `cdk bootstrap` create the one that CDK apps use by default.")
 	case httpErr.StatusCode == http.StatusUnauthorized || httpErr.StatusCode == http.StatusForbidden:
 		d.Next = "The publishing role needs ecr:GetAuthorizationToken, and on the repository ecr:BatchGetImage, BatchCheckLayerAvailability, InitiateLayerUpload, UploadLayerPart, CompleteLayerUpload and PutImage."
 	default:

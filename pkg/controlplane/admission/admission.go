@@ -352,8 +352,8 @@ func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[
 				Severity: diag.Error, Code: "secret_in_plaintext", Stack: s.Name, Path: "Parameters",
 				Summary: "the value of parameter " + slices.Sorted(maps.Keys(secret))[0] + " was uploaded in plaintext",
 				Detail:  "it is a NoEcho parameter, or one that the template does not declare",
-				Next:    "Rotate that secret. Use a dynamic reference instead of the parameter, or pass its value to `slipway deploy`, which encrypts it.",
-			}}
+			}}.WithNext("Rotate that secret. Use a dynamic reference instead of the parameter, or pass its value to ",
+				diag.Slipway("deploy"), ", which encrypts it.")
 		}
 	}
 	return nil

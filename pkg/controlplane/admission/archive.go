@@ -87,8 +87,7 @@ func (a *archive) missingAssets(stacks []*assembly.Stack) diag.Diagnostics {
 				Severity: diag.Error, Code: "asset_unusable", Stack: s.Name,
 				Summary: "the upload does not hold the container image " + clip(cmp.Or(i.DisplayName, i.ID)),
 				Detail:  "a control plane does not build images",
-				Next:    "Put it into the assembly with `slipway synth --images`, or use `slipway deploy`.",
-			}
+			}.WithNext("Put it into the assembly with ", diag.Slipway("synth").Flags("--images"), ", or use ", diag.Slipway("deploy"), ".")
 			if !errors.Is(err, fs.ErrNotExist) {
 				d.Summary, d.Detail = "the container image "+clip(cmp.Or(i.DisplayName, i.ID))+" in the upload can't be used", clip(a.rootCause(err).Error())
 			}

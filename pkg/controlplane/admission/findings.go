@@ -46,8 +46,8 @@ func checkFindings(stacks []*assembly.Stack, o Options) ([]diag.Diagnostics, err
 			d.Summary = texts.Clip(state.Printable(d.Summary), maxFindingLength)
 			if counts[d.Severity] == maxFindings {
 				d = diag.Diagnostic{
-					Severity: d.Severity, Code: "app_finding", Summary: "the app has more findings", Next: "Run `slipway synth` to see all of them.",
-				}
+					Severity: d.Severity, Code: "app_finding", Summary: "the app has more findings",
+				}.WithNext("Run ", diag.Slipway("synth"), " to see all of them.")
 			}
 			counts[d.Severity]++
 			if d.Severity == diag.Error {

@@ -170,7 +170,7 @@ func (a *archive) settings(asm *assembly.Assembly) (appsettings.File, diag.Diagn
 	}
 	if err != nil {
 		return f, nil, rejection("invalid_submission", appsettings.FileName+" in the upload can't be read", clip(err.Error()),
-			"Run `slipway synth` with the release of Slipway that the control plane has.")
+			"Run ", diag.Slipway("synth"), " with the release of Slipway that the control plane has.")
 	}
 	f.Commit = audit.Commit(f.Commit)
 	if f.Describes(asm) {
@@ -181,8 +181,8 @@ func (a *archive) settings(asm *assembly.Assembly) (appsettings.File, diag.Diagn
 	f.SourceURL = ""
 	return f, diag.Diagnostics{{
 		Severity: diag.Warning, Code: "settings_outdated", Summary: appsettings.FileName + " in the upload is older than the templates",
-		Detail: "the deploy uses its settings, but does not record its commit", Next: "Synthesize the app with `slipway synth` before each upload.",
-	}}, nil
+		Detail: "the deploy uses its settings, but does not record its commit",
+	}}.WithNext("Synthesize the app with ", diag.Slipway("synth"), " before each upload."), nil
 }
 
 // options returns the options of the upload. Each key of the archive's slipway.json overrides the app's setting, also with an empty value.

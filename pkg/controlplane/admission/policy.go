@@ -159,8 +159,7 @@ func MissingPolicy(severity diag.Severity) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: severity, Code: "admission_policy_missing", Summary: "there is no " + layout.PolicyKey,
 		Detail: "a control plane without an admission policy admits nobody",
-		Next:   "An administrator of the control plane has to store a policy with `slipway policy put FILE`.",
-	}
+	}.WithNext("An administrator of the control plane has to store a policy with ", diag.Slipway("policy put", "FILE"), ".")
 }
 
 // ReadPolicy reads the stored policy. If the policy is missing or invalid, it returns diag.Diagnostics, so that no request is allowed.

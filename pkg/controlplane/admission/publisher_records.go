@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
@@ -28,9 +29,11 @@ var (
 
 // checkDestination returns a rejection if no caller may publish to a location.
 func checkDestination(at asset.Location) error {
-	refuse := func(detail string) error {
-		return rejection("asset_destination_refused", "a control plane does not publish to "+clip(describeLocation(at)), detail,
-			"Choose another destination in the app's stack synthesizer.")
+	refuse := func(detail ...any) error {
+		return diag.Diagnostics{diag.Diagnostic{
+			Severity: diag.Error, Code: "asset_destination_refused", Summary: "a control plane does not publish to " + clip(describeLocation(at)),
+			Next: "Choose another destination in the app's stack synthesizer.",
+		}.WithDetail(detail...)}
 	}
 	switch {
 	case at.Bucket == "" && (!plainRepository().MatchString(at.Repository) || !plainTag().MatchString(at.Tag)):
@@ -40,7 +43,7 @@ func checkDestination(at asset.Location) error {
 	case !plainBucket().MatchString(at.Bucket) || bucketAlias().MatchString(at.Bucket):
 		return refuse("the destination must be the name of a bucket, and not an ARN or an alias")
 	case descriptor.IsCodeBucket(at.Bucket):
-		return refuse("that bucket has the code of control planes, which only `slipway bootstrap` uploads")
+		return refuse("that bucket has the code of control planes, which only ", diag.Slipway("bootstrap"), " uploads")
 	case strings.HasPrefix(path.Clean("/"+at.Key), "/"+layout.AssetRecord.Prefix()):
 		return refuse("the keys below " + layout.AssetRecord.Prefix() + " are reserved for the records of who has published an asset")
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
@@ -98,7 +99,7 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref execution.Upl
 		return "", "", err
 	}
 	unknown := rejection(codes.NotAdmitted, "there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it",
-		"`slipway runs list` shows the runs.")
+		diag.Slipway("runs list"), " shows the runs.")
 	of, err := d.requestOf(ctx, sub, unknown)
 	if err != nil {
 		return "", "", err

@@ -33,9 +33,10 @@ func whyInvalid(s addrs.StackRef) string {
 	return ""
 }
 
-func rejection(code, summary, detail, next string) diag.Diagnostics {
-	next = cmp.Or(next, "Run the command again, with the release of Slipway that the control plane has.")
-	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail, Next: next}}
+func rejection(code, summary, detail string, next ...any) diag.Diagnostics {
+	d := diag.Diagnostic{Severity: diag.Error, Code: code, Summary: summary, Detail: detail}.WithNext(next...)
+	d.Next = cmp.Or(d.Next, "Run the command again, with the release of Slipway that the control plane has.")
+	return diag.Diagnostics{d}
 }
 
 // asRejection converts an error that is the uploader's fault, such as an invalid zip file, into diagnostics for the user. It returns other

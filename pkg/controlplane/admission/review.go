@@ -37,7 +37,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	}
 	notWaiting := rejection("not_awaiting_approval", "run "+clip(sub.Run)+" is not waiting for approval",
 		"it does not exist, needs none, has been decided, or has ended",
-		"`slipway runs list` shows the runs that wait.")
+		diag.Slipway("runs list"), " shows the runs that wait.")
 	req, err := a.admitter.requestOf(ctx, sub, notWaiting)
 	// A command on several stacks has one parent run, and a child run for each stack. Root is the parent's ID. Check the policy against the
 	// parent, because that is what the caller submitted.
@@ -74,13 +74,13 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		case asked.Successor != "":
 			return nil, rejection("not_awaiting_approval", "run "+sub.Run+" is not waiting for approval",
 				"it is superseded by run "+asked.Successor+", a newer deploy of all its stacks",
-				"To see whether that run needs an approval, run `slipway runs show "+asked.Successor+"`.")
+				"To see whether that run needs an approval, run ", diag.Slipway("runs show", asked.Successor), ".")
 		case h.Result != "" || !asked.Pending(review.At):
 			return nil, notWaiting
 		case len(review.Stacks) == 0:
 			return nil, rejection("not_awaiting_approval", "the stacks that you may review have been approved",
 				"run "+sub.Run+" waits for the approvers of its other stacks",
-				"`slipway runs show "+sub.Run+"` shows who has approved it.")
+				diag.Slipway("runs show", sub.Run), " shows who has approved it.")
 		case decision.Verdict == "":
 			return nil, nil
 		case review.Approved && frozen != nil:

@@ -366,7 +366,7 @@ func (d destination) refusal(digest string, stored assettrust.Stored, unsent boo
 		out.Next = "Nothing was changed. Deploy again, or start a new rollout. Both upload that source."
 	case unsent && d.req.Options.SkipAssets:
 		out.Detail += ", and a deploy that skips assets can't compare it with your source"
-		out.Next = "Run `slipway publish-assets` first, which compares them, and says what to do if they differ."
+		out = out.WithNext("Run ", diag.Slipway("publish-assets"), " first, which compares them, and says what to do if they differ.")
 	case unsent && d.when == assettrust.BeforePublishing:
 		out.Detail += ", and the upload does not have your source to compare it with"
 	default:

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -60,7 +61,7 @@ func (n *Notifier) approvalMessage(e runlog.Event, asked approval.Request) messa
 	stacks := awaitingReview(e, asked)
 	lines := slices.Concat([]string{"Run " + e.RunID + " waits for approval.", ""}, describe(e, stacks), planLines(asked, stacks), reviewLines(asked.Reviews))
 	return n.compose(titleOf(e, stacks)+" needs approval", append(lines, "Reason: "+e.Message, n.inBrowser(e.RunID, "--allow-actions")),
-		"To read the plan and decide, run:", "slipway runs approve "+e.RunID)
+		"To read the plan and decide, run:", diag.Slipway("runs approve", e.RunID))
 }
 
 // planLines returns the counts and the risks of the plans of some stacks.
@@ -111,7 +112,7 @@ func (n *Notifier) failureMessage(e runlog.Event) message {
 	}
 	stacks := stacksOf(e)
 	lines := slices.Concat([]string{"Run " + e.RunID + " " + ending + ".", ""}, describe(e, stacks), reviewLines(e.Audit.Reviews), freezeLines(e.Failure))
-	return n.compose(titleOf(e, stacks)+" "+ending, append(lines, n.inBrowser(e.RunID)), "To see why, run:", "slipway runs show "+e.RunID)
+	return n.compose(titleOf(e, stacks)+" "+ending, append(lines, n.inBrowser(e.RunID)), "To see why, run:", diag.Slipway("runs show", e.RunID))
 }
 
 // freezeLines names the freeze that has refused a run, if any. Unlike other errors, this one can't quote a value: it has only the names of
@@ -130,7 +131,7 @@ func (n *Notifier) driftMessage(e runlog.Event) message {
 	lines = append(lines, fmt.Sprintf("Drifted resources: %d", e.Counts.Drifted), n.inBrowser(e.RunID))
 	s := cmp.Or(stacks...)
 	return n.compose("stack "+s.Name+" has drifted", lines, "To see the differences, run:",
-		"slipway drift "+addrs.InCommand(s))
+		diag.Slipway("drift").On(s))
 }
 
 // outcomeMessage is for the end of a rollout, or of the revert of one environment.
@@ -164,7 +165,7 @@ func (n *Notifier) outcomeMessage(o announce.Outcome) message {
 			lines = append(lines, fact[0]+": "+fact[1])
 		}
 	}
-	return n.compose(subject, append(lines, n.inBrowser(o.Rollout)), "To see its events, run:", "slipway runs show "+o.Rollout)
+	return n.compose(subject, append(lines, n.inBrowser(o.Rollout)), "To see its events, run:", diag.Slipway("runs show", o.Rollout))
 }
 
 func (n *Notifier) rolloutMessage(notice announce.Notice) message {
@@ -176,23 +177,23 @@ func (n *Notifier) rolloutMessage(notice announce.Notice) message {
 		lines = append(lines, "Expires: "+notice.Until.UTC().Format(time.RFC3339))
 	}
 	lines = append(lines, n.inBrowser(notice.Rollout, "--allow-actions"))
-	return n.compose("rollout "+notice.Rollout+" needs approval", lines, "To read the plans and decide, run:", notice.Command)
+	return n.compose("rollout "+notice.Rollout+" needs approval", lines, "To read the plans and decide, run:", diag.Slipway("runs approve", notice.Rollout))
 }
 
 func (n *Notifier) previewMessage(p schedule.Expiring) message {
 	lines := []string{"Preview " + p.Preview + " expires at " + p.Expires.UTC().Format(time.RFC3339) + ", and is then destroyed with its data.", ""}
 	return n.compose("preview "+p.Preview+" is about to expire", append(lines, stackLines(p.Stacks)...),
-		"To keep it, deploy it again from its app:", "slipway deploy "+addrs.InCommand(p.Stacks[:min(len(p.Stacks), maxListed)]...)+" --preview "+p.Preview)
+		"To keep it, deploy it again from its app:", diag.Slipway("deploy").On(p.Stacks[:min(len(p.Stacks), maxListed)]...).Option("--preview", p.Preview))
 }
 
 // inBrowser returns the line that says how a caller opens a run or a rollout in the console.
-func (n *Notifier) inBrowser(args ...string) string {
-	return "In a browser: " + n.onThisPlane("slipway console "+strings.Join(args, " "))
+func (n *Notifier) inBrowser(id string, flags ...string) string {
+	return "In a browser: " + n.onThisPlane(diag.Slipway("console", id).Flags(flags...))
 }
 
 // onThisPlane adds the flags that select this control plane to a command.
-func (n *Notifier) onThisPlane(command string) string {
-	return fmt.Sprintf("%s --plane %s --plane-region %s", command, n.planeName(), n.Machine.Region)
+func (n *Notifier) onThisPlane(command diag.Command) string {
+	return command.Option("--plane", n.planeName()).Option("--plane-region", n.Machine.Region).Line()
 }
 
 func (n *Notifier) planeName() string {
@@ -200,7 +201,7 @@ func (n *Notifier) planeName() string {
 }
 
 // compose returns a message that ends with a command for this control plane. A caller's text can't begin a line of its own.
-func (n *Notifier) compose(subject string, lines []string, purpose, command string) message {
+func (n *Notifier) compose(subject string, lines []string, purpose string, command diag.Command) message {
 	lines = append(lines, fmt.Sprintf("Control plane: %s in account %s, %s", n.planeName(), n.Machine.AccountID, n.Machine.Region),
 		"", purpose, "", "    "+n.onThisPlane(command))
 	for i, line := range lines {

@@ -69,8 +69,8 @@ func RuleName(p admission.Policy, i int) string {
 	return fmt.Sprintf("rule %d", i+1)
 }
 
-func warning(code, summary, detail, next string) diag.Diagnostic {
-	return diag.Diagnostic{Severity: diag.Warning, Code: code, Summary: summary, Detail: detail, Next: next}
+func warning(code, summary, detail string, next ...any) diag.Diagnostic {
+	return diag.Diagnostic{Severity: diag.Warning, Code: code, Summary: summary, Detail: detail}.WithNext(next...)
 }
 
 // principalWarnings warns about principals and approvers in a rule that are written in a form that won't match the intended caller.
@@ -105,11 +105,12 @@ func unmatchedPrincipals(name string, principals []string, unstored bool) (found
 		case isARN(principal):
 			found = append(found, warning("principal_never_matches", name+" names "+principal+" by its ARN",
 				"the control plane knows principals only by their IDs, so an ARN matches no caller",
-				"Store the file with `slipway policy put FILE`, which replaces ARNs with IDs."))
+				"Store the file with ", diag.Slipway("policy put", "FILE"), ", which replaces ARNs with IDs."))
 		case isName(principal):
 			found = append(found, warning("principal_never_matches", name+" names "+principal+", which is not the ID of a principal",
 				"callers have IDs such as AIDA… or AROA…:SESSION, so it matches none",
-				"Write the ARN of the user or role, and store the file with `slipway policy put FILE`. For a session name, write ROLE_ID:"+principal+"."))
+				"Write the ARN of the user or role, and store the file with ", diag.Slipway("policy put", "FILE"), ". For a session name, write ROLE_ID:",
+				principal, "."))
 		case isRoleID(principal):
 			found = append(found, warning("principal_never_matches", name+" names the role "+principal+" without a session",
 				"a role's callers have IDs such as "+principal+":SESSION, so it matches none",

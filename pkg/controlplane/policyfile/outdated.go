@@ -27,11 +27,11 @@ func (d Directory) Outdated(ctx context.Context, body []byte) diag.Diagnostics {
 		switch {
 		case awscall.Code(err) == "NoSuchEntity":
 			return diag.Diagnostics{warning("principal_outdated", p.arn+" no longer exists", "the admission policy still has its ID "+p.id,
-				"Remove it from the policy, and store that with `slipway policy put FILE`.")}, nil
+				"Remove it from the policy, and store that with ", diag.Slipway("policy put", "FILE"), ".")}, nil
 		case err == nil && id != p.id:
 			return diag.Diagnostics{warning("principal_outdated", p.arn+" was recreated, so its rules no longer apply to it",
 				"the admission policy has its former ID "+p.id+", and its ID is now "+id,
-				"Write the ARN in place of the former ID, and store the policy with `slipway policy put FILE`.")}, nil
+				"Write the ARN in place of the former ID, and store the policy with ", diag.Slipway("policy put", "FILE"), ".")}, nil
 		}
 		return nil, nil
 	})

@@ -241,8 +241,7 @@ func invalidFlow(file string, problems ...rollout.Data) error {
 	for _, p := range problems {
 		list = append(list, diag.Diagnostic{
 			Severity: diag.Error, Code: "invalid_flow", Summary: file + " can't be rolled out", Path: p.Path(), Detail: p.Error,
-			Next: "Correct the file, and upload the archive again. `slipway rollout validate FLOW` checks a flow beforehand.",
-		})
+		}.WithNext("Correct the file, and upload the archive again. ", diag.Slipway("rollout validate", "FLOW"), " checks a flow beforehand."))
 	}
 	return list
 }

@@ -32,7 +32,7 @@ func (a *assetTargets) CheckTarget(ctx context.Context, t asset.Target) error {
 }
 
 func targetIsMissing(t asset.Target) error {
-	return &asset.MissingTargetError{Target: t, Next: "Create it."}
+	return &asset.MissingTargetError{Target: t, Next: diag.Say("Create it.")}
 }
 
 const (

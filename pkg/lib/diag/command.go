@@ -35,6 +35,12 @@ type Stack interface {
 	WholeAddress() string
 }
 
+// Address is a Stack for code that has the address as a text.
+type Address string
+
+// WholeAddress implements Stack.
+func (a Address) WholeAddress() string { return string(a) }
+
 // Slipway returns the command with the given path and operands.
 func Slipway(path string, operands ...string) Command {
 	return Command{Path: path}.With(operands...)

@@ -8,14 +8,10 @@ import (
 	"testing"
 )
 
-type address string
-
-func (a address) WholeAddress() string { return string(a) }
-
 func local(c Command) Command { return c.Flags("--local") }
 
 func TestACommandIsSpelledInTheOrderOfItsArguments(t *testing.T) {
-	const shop, inner = address("111122223333/eu-west-1/Shop"), address("Shop~Inner")
+	const shop, inner = Address("111122223333/eu-west-1/Shop"), Address("Shop~Inner")
 	for want, command := range map[string]Command{
 		"slipway state list":                                       Slipway("state list"),
 		"slipway state rm 'Shop~Inner' 'a queue' --force":          Slipway("state rm").On(inner).With("a queue").Flags("--force"),

@@ -285,7 +285,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 		c.Recover = nil
 	}
 	watchRecoveries := c.WatchDelays
-	c.WatchDelays = func(notice func(string)) {
+	c.WatchDelays = func(notice func(diag.Text)) {
 		watchRecoveries(notice)
 		p.heartbeat.network.notice.Store(&notice)
 	}

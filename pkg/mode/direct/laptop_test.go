@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -148,7 +149,8 @@ func (l *laptop) command(f func(plane.Plane) error) error {
 	if err != nil {
 		return err
 	}
-	p := resume.Wrap(first, func(message string) {
+	p := resume.Wrap(first, func(notice diag.Text) {
+		message := notice.Plain
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.said.WriteString(message + "\n")

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 const (
@@ -29,7 +30,7 @@ type network struct {
 	client aws.HTTPClient
 	clock  clock.Clock
 	// notice tells the user why a command is delayed.
-	notice atomic.Pointer[func(string)]
+	notice atomic.Pointer[func(diag.Text)]
 
 	endpoint atomic.Pointer[url.URL]
 	// probing is a lock, which one of the waiting requests holds. It protects offlineSince, which is zero while the machine is online.
@@ -94,6 +95,6 @@ func (n *network) probe(ctx context.Context) bool {
 
 func (n *network) notify(message string) {
 	if notice := n.notice.Load(); notice != nil {
-		(*notice)(message)
+		(*notice)(diag.Say(message))
 	}
 }

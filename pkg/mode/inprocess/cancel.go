@@ -34,7 +34,7 @@ func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	if failure := p.recoverDeployment(ctx, h); failure != nil {
 		unknown, err := p.Engine.GiveUp(ctx, h.Root)
 		for _, d := range unknown {
-			p.notify(d.Error() + ". " + d.Next)
+			p.notify(d, ". ", d.NextText())
 		}
 		return err
 	}

@@ -288,13 +288,13 @@ func (p *Plane) executeRecovery(ctx context.Context, runID string) error {
 		Next:   "Correct this and run the command again.",
 	}
 	if x.Error == run.ErrorUnreadable {
-		d.Next = "Give the run up with `slipway cancel " + runID + "`, which names the resources whose outcome stays unknown."
+		d = d.WithNext("Give the run up with ", diag.Slipway("cancel", runID), ", which names the resources whose outcome stays unknown.")
 	}
 	return diag.Diagnostics{d}
 }
 
-func (p *Plane) notify(message string) {
+func (p *Plane) notify(message ...any) {
 	if notice := p.notice.Load(); notice != nil {
-		(*notice)(message)
+		(*notice)(diag.Say(message...))
 	}
 }

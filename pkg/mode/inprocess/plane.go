@@ -21,6 +21,7 @@ import (
 	submission "github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/planpolicy"
@@ -100,12 +101,12 @@ type Plane struct {
 	Unwritable func(error) bool
 
 	executor   *asl.Executor
-	notice     atomic.Pointer[func(string)] // a callback that tells the user why a command is delayed
-	abandonErr atomic.Pointer[error]        // the error that made this process stop executing its runs
-	failures   atomic.Int32                 // how many invocations of the rollout handler have failed in a row
-	watchers   atomic.Int32                 // how many callers wait for the run of another process
-	lastSearch atomic.Int64                 // the result of lastSearchTime, in Unix nanoseconds
-	records    deployed.Cache               // what the board has read
+	notice     atomic.Pointer[func(diag.Text)] // a callback that tells the user why a command is delayed
+	abandonErr atomic.Pointer[error]           // the error that made this process stop executing its runs
+	failures   atomic.Int32                    // how many invocations of the rollout handler have failed in a row
+	watchers   atomic.Int32                    // how many callers wait for the run of another process
+	lastSearch atomic.Int64                    // the result of lastSearchTime, in Unix nanoseconds
+	records    deployed.Cache                  // what the board has read
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -153,7 +154,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Conclude = p.conclude
 	c.Dead = p.Engine.Dead
 	c.Revoke = p.Engine.Revoke
-	c.WatchDelays = func(notice func(string)) { p.notice.Store(&notice) }
+	c.WatchDelays = func(notice func(diag.Text)) { p.notice.Store(&notice) }
 
 	r := p.rollouts()
 	c.Rollouts = r

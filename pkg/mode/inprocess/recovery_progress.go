@@ -55,7 +55,7 @@ func (p *Plane) reportUnknownOutcomes(ctx context.Context, runID string) {
 	h, _ := p.Log().Header(ctx, runID) // Without the header there is nothing to report.
 	for _, d := range h.Diagnostics {
 		if d.Code == codes.OutcomeUnknown {
-			p.notify(d.Error() + ". " + d.Next)
+			p.notify(d, ". ", d.NextText())
 		}
 	}
 }

@@ -59,8 +59,7 @@ func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 func pausedBy(why error) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "rollout_paused", Summary: "the rollout is paused", Detail: why.Error(),
-		Next: "Resume it with `slipway runs watch ROLLOUT`.",
-	}}
+	}}.WithNext("Resume it with ", diag.Slipway("runs watch", "ROLLOUT"), ".")
 }
 
 // Begin implements plane.Rollouts.
@@ -158,8 +157,7 @@ func (r rollouts) resumable(ctx context.Context, id string) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "rollout_paused", Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: why,
-		Next: "Run `slipway runs watch " + id + "` on a machine that has this, or end it with `slipway cancel " + id + "`.",
-	}}
+	}}.WithNext("Run ", diag.Slipway("runs watch", id), " on a machine that has this, or end it with ", diag.Slipway("cancel", id), ".")
 }
 
 var errPaused = errors.New("no process is running the rollout")
@@ -188,7 +186,7 @@ func (r rollouts) Detach(ctx context.Context, id string) error {
 		}
 	}
 	if err == nil {
-		err = errors.New("it has ended; `slipway runs watch " + id + "` shows why")
+		err = diag.Say("it has ended; ", diag.Slipway("runs watch", id), " shows why").Err()
 	}
 	return fmt.Errorf("starting a process for rollout %s: %w", id, err)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -187,7 +188,7 @@ func TestTheRecoveryOfADeadRunIsAnnounced(t *testing.T) {
 	}
 	can := openPlane(t, Options{Dir: dir}).Capabilities()
 	var said string
-	can.WatchDelays(func(message string) { said += message })
+	can.WatchDelays(func(message diag.Text) { said += message.Plain })
 	if err := can.Recover(t.Context(), func(addrs.StackRef) bool { return true }); err != nil {
 		t.Fatal(err)
 	}

@@ -30,26 +30,25 @@ func (p *Plane) StartOver(ctx context.Context) error {
 			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
 		}
 		what := "rollout " + of.Rollout
-		cancel := "cancel " + of.Rollout
+		cancel := diag.Slipway("cancel", of.Rollout)
 		if of.Rollout == "" {
 			h, err := p.Log().Header(ctx, of.RunID)
 			if err != nil {
 				return fmt.Errorf("reading the header of run %s: %w", of.RunID, err)
 			}
 			what = "run " + h.Root
-			cancel = "cancel " + h.Root
+			cancel = diag.Slipway("cancel", h.Root)
 		}
-		where := " --local"
+		cancel = cancel.Flags("--local")
 		if p.dir != localdir.DefaultName {
-			where += " --local-dir " + p.dir
+			cancel = cancel.Option("--local-dir", p.dir)
 		}
 		return diag.Diagnostics{{
 			Severity: diag.Error,
 			Code:     "local_folder_in_use",
 			Summary:  what + " is running in the simulated AWS",
 			Detail:   "nothing was removed",
-			Next:     "Wait for it to finish, or end it with `slipway " + cancel + where + "`, then repeat this command.",
-		}}
+		}}.WithNext("Wait for it to finish, or end it with ", cancel, ", then repeat this command.")
 	}
 	if err := p.Close(); err != nil {
 		return err

@@ -70,7 +70,7 @@ type Capabilities struct {
 	OwnPlan func(ctx context.Context, runID string) (runlog.Header, []plan.StackView, error)
 	// WatchDelays registers a callback for messages about delays. The callback is called when the client waits for a throttled control plane,
 	// or for the recovery of a run.
-	WatchDelays func(notice func(message string))
+	WatchDelays func(notice func(message diag.Text))
 	// Simulation gives access to the simulated AWS (the sandbox), in a mode that deploys to it.
 	Simulation *Simulation
 	// Carry executes a run to its end in this process, after the command that submitted the run has stopped waiting for it. It is set only

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -199,7 +200,7 @@ func TestAnAssetThatCannotBeCheckedIsUploaded(t *testing.T) {
 	}
 	me := w.as(ann)
 	var notices string
-	me.Capabilities().WatchDelays(func(message string) { notices += message })
+	me.Capabilities().WatchDelays(func(message diag.Text) { notices += message.Plain })
 	w.expect(me, w.synthesized(largeApp("one")), deployYes, cost{1, askedAndDeploys})
 	if !strings.Contains(notices, "access denied") || !strings.Contains(notices, "s3:ListBucket") {
 		t.Errorf("the caller was told %q", notices)

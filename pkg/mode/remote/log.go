@@ -103,7 +103,7 @@ func (f callerLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 		op.PhysicalID = cmp.Or(e.PhysicalID, op.PhysicalID)
 		op.ChildRun = cmp.Or(e.ChildRun, op.ChildRun)
 		op.Error = e.Error
-		op.Reason = e.Message
+		op.SetReason(e.Advised.Of(e.Message))
 		op.Code = e.Code
 		op.Unfinished = e.Code == codes.Unfinished
 		if status.Ended() {

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -21,7 +22,7 @@ func TestAFollowerOutwaitsHalfAnHourOffline(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var said []string
 			back := time.Now().Add(outage)
-			log := callerLog{plane: &Plane{Clock: clock.Real{}, notice: func(message string) { said = append(said, message) }}}
+			log := callerLog{plane: &Plane{Clock: clock.Real{}, notice: func(message diag.Text) { said = append(said, message.Plain) }}}
 			log.Store = intercept.RunLog(func(_ intercept.Call, do func(runlog.Store) error) error {
 				if time.Now().Before(back) {
 					return offline

@@ -88,7 +88,7 @@ type Plane struct {
 	watch func() (sent func(done, total int64), end func())
 
 	// notice reports a delay to the user. It may be nil.
-	notice func(message string)
+	notice func(message diag.Text)
 
 	// planned is the latest plan run that has looked for assets, until a deploy uses it.
 	planned atomic.Pointer[earlierPlan]
@@ -115,7 +115,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery(), TaskReport: p.taskReport, RunLinks: p.runLinks}
 	c.Principal = p.Who
 	c.StateBucket = p.stateBucket
-	c.WatchDelays = func(notice func(string)) { p.notice = notice }
+	c.WatchDelays = func(notice func(diag.Text)) { p.notice = notice }
 	c.Queries = queries{p}
 	c.OwnPlan = p.ownPlan
 	c.DriftReport = p.driftReport
@@ -318,8 +318,7 @@ func (p *Plane) admit(ctx context.Context, s admission.Submission, subject strin
 	late := diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.Unresponsive, Summary: "the control plane has not started the run",
 		Detail: "run " + s.RunID + " was submitted, and has not been admitted",
-		Next:   "Ask an administrator to run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
-	}}
+	}}.WithNext("Ask an administrator to run ", diag.Slipway("doctor"), ". The run may still begin: ", diag.Slipway("cancel", s.RunID), " ends it then.")
 	if link := p.Link(s.RunID); link != "" {
 		late[0].Next += " An administrator can look at its execution: " + link
 	}
@@ -384,8 +383,7 @@ func (p *Plane) PlanViews(ctx context.Context, runID string) ([]plan.StackView, 
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: "plan_not_found", Summary: "there is no plan of run " + runID + " for you",
 			Detail: "only the caller who requested a plan can read it",
-			Next:   "Run `slipway diff`.",
-		}}
+		}}.WithNext("Run ", diag.Slipway("diff"), ".")
 	}
 	return r.Plans, nil
 }

@@ -185,10 +185,10 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 	input, _ := format.Marshal(map[string]string{"upload": key}) // encoding strings can't fail
 	late := diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.Unresponsive, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
-		Next: "Ask an administrator to run `slipway doctor`. The request may still succeed: `slipway runs show " + m.Rollout + "` shows whether it has.",
-	}}
+	}}.WithNext("Ask an administrator to run ", diag.Slipway("doctor"), ". The request may still succeed: ",
+		diag.Slipway("runs show", m.Rollout), " shows whether it has.")
 	if m.Query != "" {
-		late[0].Next = "Ask an administrator to run `slipway doctor`."
+		late[0] = late[0].WithNext("Ask an administrator to run ", diag.Slipway("doctor"), ".")
 	}
 	var receipt *eventlog.Receipt
 	err = p.start(ctx, p.StartRollout, "message-"+id, input, late, func(ctx context.Context) (_ bool, err error) {

@@ -303,7 +303,7 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 		s.must(err)
 		return wait
 	}
-	if wait := waitOfRollout(); wait == nil || wait.For != runlog.ForApproval || !strings.Contains(wait.Sentence(), "slipway runs approve "+next.RunID) {
+	if wait := waitOfRollout(); wait == nil || wait.For != runlog.ForApproval || !strings.Contains(wait.Sentence().Plain, "slipway runs approve "+next.RunID) {
 		t.Errorf("the rollout shows the wait %+v", wait)
 	}
 	review := func(who string) error {

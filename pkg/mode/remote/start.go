@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/backoff"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 const (
@@ -103,6 +104,6 @@ func (p *Plane) retryThrottled(ctx context.Context, call func() error) error {
 
 func (p *Plane) notify(message string) {
 	if p.notice != nil {
-		p.notice(message)
+		p.notice(diag.Say(message))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // silentMachine is a Starter whose executions never admit a request.
@@ -27,7 +28,7 @@ func TestAnUnresponsivePlannerIsReportedAfter15SecondsAndCanThenBeLeft(t *testin
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
 				var notices []time.Duration
-				p := &Plane{Clock: clock.Real{}, notice: func(string) { notices = append(notices, time.Since(began)) }}
+				p := &Plane{Clock: clock.Real{}, notice: func(diag.Text) { notices = append(notices, time.Since(began)) }}
 				ctx, cancel := context.WithTimeout(t.Context(), c.cancelAt)
 				defer cancel()
 

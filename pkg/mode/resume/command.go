@@ -113,8 +113,7 @@ func (c *Command) execute(ctx context.Context, stacks []*assembly.Stack, sub run
 	}
 	return h, diag.Diagnostics{{
 		Severity: diag.Error, Code: "run_failed", Summary: fmt.Sprintf("the %s has ended as %s", sub.Command, h.Result),
-		Next: "See `slipway diagnose " + runID + "`.",
-	}}
+	}}.WithNext("See ", diag.Slipway("diagnose", runID), ".")
 }
 
 // conclude recovers the latest deployment. ended is true if that has decided the command's result: it has done all its work, or a stack

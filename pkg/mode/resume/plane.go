@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -21,13 +22,13 @@ const maxSuccessors = 10
 // processes is a Plane that passes every call to the latest of a command's processes.
 type processes struct {
 	latest     atomic.Pointer[plane.Plane]
-	notice     func(string)
+	notice     func(diag.Text)
 	successors int
 }
 
 // Wrap returns a Plane on which Repeat and Command survive a lapsed heartbeat. notice gets the reasons for delays. A mode without a
 // heartbeat needs no wrapper.
-func Wrap(first plane.Plane, notice func(string)) plane.Plane {
+func Wrap(first plane.Plane, notice func(diag.Text)) plane.Plane {
 	can := first.Capabilities()
 	if can.WatchDelays != nil {
 		can.WatchDelays(notice)

@@ -167,8 +167,8 @@ func (d *differ) renames() diag.Diagnostics {
 				Severity: diag.Error, Code: codes.ReplacementNameConflict, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
 				Detail:  nameTaken(c.Type, key[0]),
-				Next:    fmt.Sprintf("Run `slipway refactor --write` if it is the same resource. Else keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),
-			})
+			}.WithNext("Run ", diag.Slipway("refactor").Flags("--write"), " if it is the same resource. Else keep the logical ID ", old,
+				", change ", key[0], ", or remove the old one in a deploy of its own first."))
 		}
 	}
 	return diags

@@ -13,21 +13,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
-const (
-	selectByTag = `Select the resources by a tag of your own. "stackNameTag" in cdk.json tags each resource with its stack's name.`
-	useSlipway  = "Have the pipeline run `slipway deploy`, or leave this stack to CloudFormation."
-)
+const selectByTag = `Select the resources by a tag of your own. "stackNameTag" in cdk.json tags each resource with its stack's name.`
 
 // needsStack warns about a resource that relies on its stack existing in CloudFormation, such as a pipeline that deploys its own stack.
 // Slipway creates no CloudFormation stack, so such a resource won't work. Pass the resource's resolved properties.
 func needsStack(in *Input, r *template.Resource, properties map[string]any, pseudo intrinsic.Pseudo) diag.Diagnostics {
 	stack := pseudo.StackName
-	warn := func(property, what, next string) diag.Diagnostics {
+	useSlipway := diag.Say("Have the pipeline run ", diag.Slipway("deploy"), ", or leave this stack to CloudFormation.")
+	warn := func(property, what string, next ...any) diag.Diagnostics {
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Code: "needs_cloudformation_stack", LogicalID: r.LogicalID, Path: "Properties." + property,
 			Summary: r.LogicalID + " " + what,
-			Detail:  "CloudFormation does not know the stacks that Slipway deploys", Next: next,
-		}}
+			Detail:  "CloudFormation does not know the stacks that Slipway deploys",
+		}}.WithNext(next...)
 	}
 	switch resourcetype.Of(r.Type).StackUse {
 	case resourcetype.DeploysInBuildSpec:
@@ -35,7 +33,7 @@ func needsStack(in *Input, r *template.Resource, properties map[string]any, pseu
 		specs := []any{valueAt(properties, "Source.BuildSpec"), valueAt(r.Properties, "Source.BuildSpec")}
 		if hasText(specs, func(spec string) bool { return runsCDKDeploy(spec, stack) }) {
 			return warn("Source.BuildSpec", "runs `cdk deploy` on its own stack, which would create a second copy of it",
-				useSlipway+" In CDK Pipelines, set selfMutation to false.")
+				useSlipway, " In CDK Pipelines, set selfMutation to false.")
 		}
 	case resourcetype.DeploysInActions:
 		if hasActionOnStack(properties, stack) {

@@ -54,8 +54,8 @@ func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, pro
 func unusable(p plan.Policy, err error) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "invalid_policy", Summary: "the policy " + p.Name + " can't be used", Detail: err.Error(),
-		Next: "Correct the expression. `slipway plan --help` lists its variables, and has(c.properties.Name) tests whether a property is set.",
-	}
+	}.WithNext("Correct the expression. ",
+		diag.Slipway("plan").Flags("--help"), " lists its variables, and has(c.properties.Name) tests whether a property is set.")
 	if wrong, ok := errors.AsType[*typeError](err); ok && wrong.corrected != "" {
 		d.Next = "If this is what you meant, replace the expression with:\n" + wrong.corrected
 	}

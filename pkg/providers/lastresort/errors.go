@@ -37,6 +37,7 @@ func (o *operation) classify(err error) error {
 	if strings.HasPrefix(d.Detail, "AccessDenied") {
 		rejected.Kind = provider.KindAccessDenied
 		rejected.Message += ". " + d.Next
+		rejected.Advised = d.Advised
 	}
 	rejected.NoEffect = !o.req.Repeat && (o.Phase == locating || o.Phase == releasing || o.Phase == importing)
 	return rejected

@@ -34,7 +34,7 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 		command bool
 	}{
 		{"the deploy is refused", func(r *timeline.Run) {
-			r.Diagnostics = diag.Diagnostics{{Severity: diag.Error, Code: codes.AssetStorageMissing, Summary: own.Summary(), Next: own.Next}}
+			r.Diagnostics = diag.Diagnostics{{Severity: diag.Error, Code: codes.AssetStorageMissing, Summary: own.Summary()}}.WithNext(own.Next)
 		}, bootstrap, true},
 		{"publishing fails in the own account", publishing(codes.AssetStorageMissing, "asset code: looking for a.zip in bucket b: "+own.Error()), bootstrap, true},
 		{"publishing fails in another account", publishing(codes.AssetStorageMissing, other.Error()), "--region eu-west-1` with credentials of account 111122223333", false},

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -62,7 +63,7 @@ type GrantError struct {
 	// Err wraps ErrDenied or ErrNoCredentials.
 	Err error
 	// Command is the administrator's command, without the flags for the log groups.
-	Command string
+	Command diag.Command
 }
 
 // Error implements error.

@@ -156,7 +156,7 @@ func (in Input) failing() (resource, error) {
 		return resource{}, nil
 	case len(found) == 0:
 		d.Summary = "the deploy does nothing to " + in.FailAt
-		d.Next = "Give --fail-at a logical ID or construct path that `slipway diff` shows."
+		d = d.WithNext("Give --fail-at a logical ID or construct path that ", diag.Slipway("diff"), " shows.")
 	case len(slices.Compact(names)) > 1:
 		d.Summary, d.Next = "several stacks have a "+in.FailAt, fmt.Sprintf("Give --fail-at the stack too, as in %s.", names[0])
 	default:

@@ -161,7 +161,7 @@ func (r Reader) addDetails(ctx context.Context, run *DirectRun) error {
 		}
 		if rights.Values {
 			shown.PhysicalID = op.PhysicalID
-			shown.Reason = op.Reason
+			shown.SetReason(op.Advised.Of(op.Reason))
 			shown.Error = op.Error
 		}
 		run.Ops = append(run.Ops, shown)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Kind classifies a provider failure. The engine bases its decisions only on the kind, never on the message text.
@@ -72,7 +74,12 @@ type Error struct {
 	// Outstanding says what a create that ends with Unfinished still had to do. It may be nil.
 	Outstanding *Outstanding
 	Err         error
+	// Advised has the commands that Message advises.
+	Advised diag.Advised
 }
+
+// AdvisedCommands implements diag.Advisor.
+func (e *Error) AdvisedCommands() diag.Advised { return e.Advised }
 
 // Error implements error: "code: message".
 func (e *Error) Error() string {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -47,7 +48,7 @@ func (r *reader) activities(f followed, columns []*column, newest bool) map[stri
 		case a.Standing == standing.Refused && eventlog.HasReason(f.summary.Failure, codes.Frozen):
 			a.Frozen = r.Freezes.Match(r.Principal, stacks, r.Now) != nil
 			if !a.Frozen && newest && f.summary.Over() && r.Now.Sub(f.summary.FinishedAt) < r.RetryTime {
-				a.Next = "slipway rollout retry " + f.ID
+				a = a.advising(diag.Slipway("rollout retry", f.ID))
 			}
 		case a.Approval != nil && a.Approval.Rollout != "":
 			a.Frozen = f.heldBack
@@ -144,14 +145,14 @@ func (f followed) noteProgress(found map[string]Activity) {
 // held reports whether an open rollout goes on in an environment only if somebody acts, and returns that activity. subject begins its text.
 func (f followed) held(environment, subject string) (Activity, bool) {
 	approve := func(p standing.Pending) Activity {
-		return Activity{Standing: standing.NeedsApproval, Text: subject + "waits for an approval", Next: p.Command(), Approval: &p}
+		return Activity{Standing: standing.NeedsApproval, Text: subject + "waits for an approval", Approval: &p}.advising(p.Command())
 	}
 
 	switch {
 	case f.summary.Status == eventlog.Expired:
 		return Activity{Standing: standing.Expired, Text: subject + "was not approved in time"}, true
 	case f.summary.Paused:
-		return Activity{Standing: standing.Paused, Text: subject + "is paused", Next: "slipway runs watch " + f.ID}, true
+		return Activity{Standing: standing.Paused, Text: subject + "is paused"}.advising(diag.Slipway("runs watch", f.ID)), true
 	case f.summary.Status == eventlog.Waiting:
 		return approve(standing.Pending{Rollout: f.ID, Until: f.summary.ApprovalUntil}), true
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -105,16 +106,26 @@ type Activity struct {
 	Frozen bool `json:"frozen,omitempty"`
 	// Next is the command that lets the rollout continue, such as "slipway runs approve ID". It is empty if that would be in vain.
 	Next string `json:"next,omitempty"`
+	// Advised has the data of Next.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// Approval is the request that Next approves.
 	Approval *standing.Pending `json:"approval,omitempty"`
 }
+
+// advising returns the activity with the command that lets its rollout go on.
+func (a Activity) advising(command diag.Command) Activity {
+	a.Next, a.Advised = command.Line(), diag.Say(command).Advised
+	return a
+}
+
+func (a *Activity) withdrawAdvice() { a.Next, a.Advised = "", nil }
 
 // withhold takes back the advice to approve, and says why.
 func (a *Activity) withhold(why string) {
 	if a.Approval != nil {
 		a.Text += ", but " + why
 		a.Approval = nil
-		a.Next = ""
+		a.withdrawAdvice()
 	}
 }
 

@@ -30,7 +30,7 @@ func (r *reader) checkRetries(ctx context.Context, b Board) error {
 			return fmt.Errorf("checking a retry of rollout %s: %w", a.Rollout, err)
 		}
 		if !possible {
-			a.Next = ""
+			a.withdrawAdvice()
 		}
 		return nil
 	})

@@ -44,7 +44,7 @@ func (e *Engine) actions(ctx context.Context, o *spec.Order, j *replayLog, reque
 
 // tooLate returns the error of a decision on a request that already has one. It returns nil if they have the same result.
 func tooLate(id string, stored spec.Decision, result string) *diag.Diagnostic {
-	why := &diag.Diagnostic{Severity: diag.Error, Code: "not_awaiting_approval", Next: showsStatus(id)}
+	why := diag.Diagnostic{Severity: diag.Error, Code: "not_awaiting_approval"}.WithNext(showsStatus(id))
 	switch stored.Result {
 	case result:
 		return nil
@@ -52,7 +52,7 @@ func tooLate(id string, stored spec.Decision, result string) *diag.Diagnostic {
 		why.Code = codes.ApprovalExpired
 		why.Summary = "the approval request of rollout " + id + " has expired"
 		why.Detail = "nobody decided within --approval-timeout"
-		why.Next = "`slipway runs watch " + id + "` ends the rollout, and prints the command that asks again."
+		why = why.WithNext(diag.Slipway("runs watch", id), " ends the rollout, and prints the command that asks again.")
 	case overtaken:
 		why.Summary = "rollout " + id + " is superseded"
 		why.Detail = "the newer " + stored.Name + " has overtaken its step"
@@ -60,10 +60,12 @@ func tooLate(id string, stored spec.Decision, result string) *diag.Diagnostic {
 		why.Summary = "the approval is decided already"
 		why.Detail = strings.TrimSpace(stored.Name + " " + stored.Result)
 	}
-	return why
+	return &why
 }
 
-func showsStatus(id string) string { return "`slipway runs show " + id + "` shows its status." }
+func showsStatus(id string) diag.Text {
+	return diag.Say(diag.Slipway("runs show", id), " shows its status.")
+}
 
 func approvalFrozen(id string, frozen *freeze.Match) diag.Diagnostics {
 	why := frozen.Diagnostics(diag.Error, "The rollout waits until its request expires. Approve it after the freeze, or reject it.")

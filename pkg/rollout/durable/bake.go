@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -68,7 +69,7 @@ func (t *turn) bake(ctx context.Context, c builtinCall) error {
 	case len(noData) > 0:
 		t.warn("there is no data for the alarm %s", strings.Join(noData, ", "))
 	case t.Simulated:
-		t.warn("the simulated AWS has no metrics, so its alarms are OK unless `slipway sandbox set-alarm NAME ALARM` sets them")
+		t.warn("the simulated AWS has no metrics, so its alarms are OK unless %s sets them", diag.Slipway("sandbox set-alarm", "NAME", "ALARM"))
 	}
 	return nil
 }
@@ -153,8 +154,8 @@ func (t *turn) checkSimulated(ctx context.Context, w Work, name, where string) e
 		return nil
 	}
 	if meant := flowcheck.Misspelling(name, known); meant != "" {
-		return spec.Failf("alarm_not_found", "there is no alarm %s in %s: did you mean %s? If the alarm exists outside the app, add it with `slipway sandbox set-alarm NAME OK`",
-			name, where, meant)
+		return spec.Failf("alarm_not_found", "there is no alarm %s in %s: did you mean %s? If the alarm exists outside the app, add it with %s", name,
+			where, meant, diag.Slipway("sandbox set-alarm", "NAME", "OK"))
 	}
 	t.warnOnce("no stack of %s has the alarm %s; on AWS the bake fails unless it exists", w.Environment(), name)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -106,13 +107,13 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	case err != nil:
 		return err
 	case !summary.Over() && summary.Failure != nil:
-		return commandError("retry_refused", what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
+		return commandError("retry_refused", what, "its revert has not ended", diag.Slipway("runs show", failed.ID), " shows what it waits for.")
 	case summary.Failure == nil:
 		return commandError("retry_refused", what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
 	case eventlog.HasReason(summary.Failure, codes.Superseded):
 		return commandError("retry_refused", what, "a newer rollout has superseded it", "Start a new rollout.")
 	case failed.Revert != nil:
-		return commandError("retry_refused", what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
+		return commandError("retry_refused", what, "it is a revert", diag.Slipway("runs show", failed.ID), " prints the commands that repeat it.")
 	case failed.Legacy:
 		return commandError("retry_refused", what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
 	}
@@ -154,7 +155,7 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 		return err
 	}
 	return commandError("retry_refused", what, strings.Join(reverted, " "),
-		"Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
+		"Start a new rollout, or skip that stage nevertheless with ", diag.Slipway("rollout retry", failed.ID).Flags("--allow-stale"), ".")
 }
 
 // hasBegun reports whether a rollout has passed its checks and started a stage or a step.
@@ -199,7 +200,7 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order, covered func(
 		}
 		if len(returns) == 0 {
 			return commandError("revert_refused", "the environment "+environment+" can't be reverted", why,
-				"`slipway rollout list --versions` shows the versions of each environment.")
+				diag.Slipway("rollout list").Flags("--versions"), " shows the versions of each environment.")
 		}
 		o.Start.Returns = append(o.Start.Returns, returns...)
 	}
@@ -242,12 +243,12 @@ func (e *Engine) refuseIfOpen(ctx context.Context, environment string, skipped [
 		}
 
 		what := "the environment " + environment + " can't be reverted"
-		repeat := "`slipway runs watch " + o.ID + "`, and then repeat the revert."
+		repeat := diag.Say(diag.Slipway("runs watch", o.ID), ", and then repeat the revert.")
 		if ending {
-			return commandError("revert_refused", what, "rollout "+o.ID+" is stopping, but has not ended yet", "Wait for its end with "+repeat)
+			return commandError("revert_refused", what, "rollout "+o.ID+" is stopping, but has not ended yet", "Wait for its end with ", repeat)
 		}
 		return commandError("revert_refused", what, "rollout "+o.ID+" has not changed it yet, but has not ended",
-			"Run `slipway cancel "+o.ID+"`, wait for its end with "+repeat)
+			"Run ", diag.Slipway("cancel", o.ID), ", wait for its end with ", repeat)
 	}
 	return nil
 }
@@ -257,7 +258,8 @@ func (e *Engine) refuseIfOpen(ctx context.Context, environment string, skipped [
 func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
 	w, err := e.returnWork(ctx, o, *r)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
-		return commandError("revert_refused", "the environment "+r.Environment+" can't be reverted", failed.Message, "")
+		refusal := diag.Diagnostic{Severity: diag.Error, Code: "revert_refused", Summary: "the environment " + r.Environment + " can't be reverted"}
+		return diag.Diagnostics{refusal.WithDetail(failed)}
 	}
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ import (
 func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
 	o, err := e.readOrder(ctx, id)
 	if err == nil && o == nil {
-		err = commandError("rollout_not_found", "there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
+		err = commandError("rollout_not_found", "there is no rollout "+id, "", diag.Slipway("rollout list"), " shows the rollouts.")
 	}
 	return o, err
 }
@@ -133,7 +133,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 		return err
 	case j.ProgramEnded && !j.Revert.Open() && !wasStopped(j, stop):
 		return commandError("cancel_failed", "rollout "+id+" can't be cancelled any more", "it has no step left",
-			"`slipway runs show "+id+"` shows its result.")
+			diag.Slipway("runs show", id), " shows its result.")
 	}
 	for _, runID := range j.Pending.Running() {
 		err = errors.Join(err, e.cancelRun(ctx, runID, by))
@@ -179,14 +179,15 @@ func (e *Engine) cancelRun(ctx context.Context, runID, by string) error {
 	return nil
 }
 
-func commandError(code, summary, detail, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail, Next: next}}
+func commandError(code, summary, detail string, next ...any) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail}}.WithNext(next...)
 }
 
 // asFailure converts diag.Diagnostics to a *spec.Failure with the given code. Other errors are returned unchanged.
 func asFailure(code string, err error) error {
 	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
-		return spec.Failf(code, "%s", strings.TrimSpace(strings.TrimSuffix(list.Error(), ".")+". "+list[0].Next))
+		message := strings.TrimSpace(strings.TrimSuffix(list.Error(), ".") + ". " + list[0].Next)
+		return spec.Failf(code, "%s", list.AdvisedCommands().Of(message))
 	}
 	return err
 }

@@ -56,7 +56,7 @@ func (t *turn) judgeLosses(ctx context.Context, w Work, p stepPlan, plans []plan
 	}
 
 	why := planrisk.Refusal(losses)[0]
-	advice, _ := stepAdvice(why.Next)
+	advice, _ := stepAdvice(why.NextText())
 	failed := spec.Failf(codes.DataLoss, "the deploy in %s would lose data, and no admission rule lets anybody approve the rollout: %s. %s %s",
 		w.Environment(), why.Detail, inPlace(advice, p.Stacks, p.Roles, t.Runs.Plane), spec.StartNew)
 	t.noteRefusal(refusal{Command: w.Command, Audit: t.auditOfWork(w), Why: whyRefused(failed)})

@@ -49,6 +49,7 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	}
 	result, err := t.builtin(ctx, call)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
+		t.keepAdvice(failed)
 		return map[string]any{"failure": failed}, nil
 	}
 	return result, err

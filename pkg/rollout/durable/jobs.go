@@ -156,7 +156,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	if err != nil {
 		return err
 	}
-	wayOut := ""
+	var wayOut diag.Text
 	if h.Result != runlog.ResultSucceeded {
 		if wayOut, err = t.wayOut(ctx, j.work, h.RunID); err != nil {
 			return err
@@ -186,7 +186,8 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	case h.Failure.HasCode(codes.Frozen): // The freeze has begun since the claim.
 		return spec.Failf(codes.Frozen, "%s", cause(h))
 	case h.Failure.HasCode(codes.DriftFound), h.Failure.HasCode(codes.DriftUnchecked):
-		return spec.Failf(codes.DriftFound, "in %s, %s. `slipway drift STACK` shows it, and can revert or accept it", j.work.Environment(), cause(h))
+		return spec.Failf(codes.DriftFound, "in %s, %s. %s shows it, and can revert or accept it", j.work.Environment(), cause(h),
+			diag.Slipway("drift", "STACK"))
 	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
@@ -194,7 +195,10 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 		if changesFlow {
 			t.j.Code = codes.NeedsNewRollout
 		}
-		return spec.Failf(reasonOfRun(h), "%s; `slipway runs show %s` shows the details%s", strings.TrimSuffix(cause(h), "."), h.RunID, cmp.Or(advice, wayOut))
+		if advice.Plain == "" {
+			advice = wayOut
+		}
+		return spec.Failf(reasonOfRun(h), "%s; %s shows the details%s", withoutFullStop(cause(h)), diag.Slipway("runs show", h.RunID), advice)
 	}
 	return nil
 }
@@ -277,46 +281,46 @@ func eventDataFor(w Work) rollout.Data {
 }
 
 // cause describes why a run did not succeed.
-func cause(h runlog.Header) string {
+func cause(h runlog.Header) diag.Text {
 	if f := h.Failure; f != nil {
 		d := diag.Diagnostic{Code: f.Code, Summary: f.Summary, Detail: f.Detail}
 		if !slices.Contains(strings.Fields(f.Summary), f.LogicalID) {
 			d.LogicalID = f.LogicalID
 		}
-		return d.Error()
+		return f.Advised.Of(d.Error())
 	}
-	return "the run has ended as " + string(h.Result)
+	return diag.Say("the run has ended as ", h.Result)
 }
 
 // adviceFor returns the advice to append to the error message of a refused run, or "". changesFlow is true if the user
 // must edit the flow to follow it.
-func (e *Engine) adviceFor(w Work, h runlog.Header) (advice string, changesFlow bool) {
+func (e *Engine) adviceFor(w Work, h runlog.Header) (advice diag.Text, changesFlow bool) {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
 	if i >= 0 && h.Diagnostics[i].Code == codes.RollbackPending {
 		return e.rollBackFirst(w, h.Diagnostics[i]), false
 	}
 	if i < 0 || w.Returning {
-		return "", false
+		return diag.Text{}, false
 	}
-	switch advice, changesFlow := stepAdvice(h.Diagnostics[i].Next); {
+	switch advice, changesFlow := stepAdvice(h.Diagnostics[i].NextText()); {
 	case h.Diagnostics[i].Code == "move_needs_stacks":
-		return ". Merge the steps that deploy the two stacks into one. " + spec.StartNew, true
+		return diag.Say(". Merge the steps that deploy the two stacks into one. ", spec.StartNew), true
 	case changesFlow:
-		return ". " + inPlace(advice, stackRefsOf(w.Targets), e.rolesToAdvise(w.Targets), e.Runs.Plane) + " " + spec.StartNew, true
+		return diag.Say(". ", inPlace(advice, stackRefsOf(w.Targets), e.rolesToAdvise(w.Targets), e.Runs.Plane), " ", spec.StartNew), true
 	case w.Options.AssetsOnly:
-		return ". " + advice, false
+		return diag.Say(". ", advice), false
 	}
-	return "", false
+	return diag.Text{}, false
 }
 
 // rollBackFirst returns the advice for moves that a stack's rollback journal has prevented. The run's own advice also offers another deploy,
 // which a rollout can't make before its moves.
-func (e *Engine) rollBackFirst(w Work, refusal diag.Diagnostic) string {
+func (e *Engine) rollBackFirst(w Work, refusal diag.Diagnostic) diag.Text {
 	stacks := slices.DeleteFunc(stackRefsOf(w.Targets), func(s addrs.StackRef) bool { return s.Name != state.OutermostStack(refusal.Stack) })
 	if len(stacks) == 0 {
-		return ""
+		return diag.Text{}
 	}
 
-	advice := "First run `slipway rollback " + addrs.InCommand(stacks...) + "`."
-	return ". " + inPlace(advice, stacks, e.rolesToAdvise(w.Targets), e.Runs.Plane)
+	advice := diag.Say(". First run ", diag.Slipway("rollback").On(stacks...), ".")
+	return inPlace(advice, stacks, e.rolesToAdvise(w.Targets), e.Runs.Plane)
 }

@@ -20,7 +20,7 @@ func TestARevertWhoseMovesAJournalPreventsAdvisesTheRollback(t *testing.T) {
 
 	advice, _ := (&Engine{Runs: &run.Engine{}}).adviceFor(revert, refused)
 
-	if want := ". First run `slipway rollback 111111111111/eu-west-1/Data`."; advice != want {
+	if want := ". First run `slipway rollback 111111111111/eu-west-1/Data`."; advice.Plain != want {
 		t.Errorf("got %q, want %q", advice, want)
 	}
 }

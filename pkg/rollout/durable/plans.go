@@ -136,7 +136,7 @@ func (t *turn) checkNotBlocked(ctx context.Context, released []spec.Step, p prev
 			return err
 		}
 	}
-	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked.Message)
+	return spec.Failf("plan_refused", "no approval was requested, because the %s in %s would fail: %s", p.work.Of, p.step.Environment, made.Blocked)
 }
 
 // strictJobs returns jobs that find out whether the warnings in the plans for approvers are really errors. Those plans are computed with
@@ -251,7 +251,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	}
 	if p.Failure != nil {
 		shown.Summary = "the changes are not known"
-		shown.Error = p.Failure.Message
+		shown.Error, shown.Advised = p.Failure.Message, p.Failure.Advised
 		return shown, nil
 	}
 	views, err := e.Runs.PlanViews(ctx, p.Run)
@@ -276,14 +276,14 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	})
 	for i, d := range shown.Warnings {
 		if p.Version != "" && (d.Code == codes.DataLoss || d.Code == codes.IndexRebuilt) {
-			shown.Warnings[i].Next = "Approving the revert accepts that."
+			shown.Warnings[i] = d.WithNext("Approving the revert accepts that.")
 		} else if p.Version == "" {
-			advice, _ := stepAdvice(d.Next)
-			shown.Warnings[i].Next = inPlace(advice, p.Stacks, p.Roles, e.Runs.Plane)
+			advice, _ := stepAdvice(d.NextText())
+			shown.Warnings[i] = d.WithNext(inPlace(advice, p.Stacks, p.Roles, e.Runs.Plane))
 		}
 	}
 	if p.Version != "" && p.Blocked != nil {
-		shown.Error = p.Blocked.Message
+		shown.Error, shown.Advised = p.Blocked.Message, p.Blocked.Advised
 	}
 	shown.Summary = plancheck.Summary(shown.Stacks)
 	return shown, err
@@ -314,7 +314,7 @@ func requestedIn(p spec.Plan) rule.Requested {
 // announce passes an approval request to Notify.
 func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 	notice := announce.Notice{
-		Rollout: t.order.ID, Message: request.Data.Reason, Command: "slipway runs approve " + t.order.ID, Caller: t.order.Caller,
+		Rollout: t.order.ID, Message: request.Data.Reason, Command: diag.Slipway("runs approve", t.order.ID).Line(), Caller: t.order.Caller,
 		Until: request.Until, Plans: []announce.NoticePlan{}, Stacks: t.stacksIn(""),
 	}
 	for _, p := range t.j.Plans {
@@ -388,6 +388,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(addrs.StackR
 			_, err := freshness{Engine: e, order: o, j: j, inReview: true}.check(ctx, stack, approved)
 			if stale, ok := errors.AsType[*spec.Failure](err); ok {
 				shown.Stale = append(shown.Stale, stale.Message)
+				shown.Advised = shown.Advised.And(stale.Advised)
 			} else if err != nil {
 				return request, err
 			}

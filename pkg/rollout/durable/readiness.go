@@ -18,6 +18,7 @@ func (t *turn) check(ctx context.Context, calls []builtinCall) (any, error) {
 			err = t.checkAlarmAccess(ctx, need.Work)
 		}
 		refused = refused || err != nil
+		t.keepAdvice(err)
 		return err
 	})
 	if err != nil || refused {
@@ -31,6 +32,7 @@ func (t *turn) check(ctx context.Context, calls []builtinCall) (any, error) {
 		if c.Function != builtinDeployAll || unready[c.Inputs.Environments[0]] == nil {
 			return nil
 		}
+		t.keepAdvice(unready[c.Inputs.Environments[0]])
 		return unready[c.Inputs.Environments[0]]
 	})
 }
@@ -81,10 +83,10 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 			checked = h.Epoch == 0
 		}
 		if !checked || t.order.MayPrepare(earlier, j.work.Targets) {
-			t.warn("%s may not be ready for its deploy: %s", environment, p.Failure.Message)
+			t.warn("%s may not be ready for its deploy: %s", environment, p.Failure)
 			continue
 		}
-		unready[environment] = spec.Failf("environment_invalid", "%s is not ready for its deploy: %s", environment, p.Failure.Message)
+		unready[environment] = spec.Failf("environment_invalid", "%s is not ready for its deploy: %s", environment, p.Failure)
 	}
 	return unready, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -103,7 +104,7 @@ func (t *turn) awaitNewerDeploy(ctx context.Context, environment string, s versi
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
 		return cmp.Or[error](err, stop)
 	}
-	t.warnOnce("the revert of %s waits for the deploy of the newer rollout %s; unless that rollout fixes the failure, run `slipway cancel %s`",
-		environment, s.Rollout, s.Rollout)
+	t.warnOnce("the revert of %s waits for the deploy of the newer rollout %s; unless that rollout fixes the failure, run %s", environment, s.Rollout,
+		diag.Slipway("cancel", s.Rollout))
 	return pause(kindPark, min(t.now().Sub(t.j.Pending.Since)/10, maxOlderPoll))
 }

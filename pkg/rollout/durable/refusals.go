@@ -130,7 +130,7 @@ func (t *turn) noteDeniedCall(environment string, err error) {
 func whyRefused(failed *spec.Failure) diag.Diagnostic {
 	why := diag.Diagnostic{
 		Severity: diag.Error, Code: failed.Code(), Summary: "the rollout's step has not begun", Detail: texts.Fit(failed.Message, maxEventText),
-	}
+	}.Advising(failed.Advised)
 	switch why.Code {
 	case codes.NotAllowed:
 		why.Code = codes.NotAdmitted

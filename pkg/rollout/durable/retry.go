@@ -54,6 +54,7 @@ func (f freshness) firstFailure(use firstUse, check func(addrs.StackRef) error) 
 	}
 
 	why := &diag.Diagnostic{Severity: diag.Error, Code: "retry_refused", Summary: "a retry of rollout " + f.order.ID + " would fail", Detail: first.Message}
+	why.Advised = first.Advised
 	if first.Code() != "stale" {
 		why.Next = spec.StartNew // The message of a stale failure has its own advice.
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -139,7 +140,8 @@ func (t *turn) reportSkippedRevert(ctx context.Context, environment string, stac
 		Type: eventlog.RevertFailed, Version: returns[0].To, Data: rollout.Data{Environment: environment, Reason: failed.Reason, Error: failed.Message},
 	}
 	if open {
-		e.Message = "First run `slipway cancel " + newer + "`, unless that rollout fixes the failure."
+		note := diag.Say("First run ", diag.Slipway("cancel", newer), ", unless that rollout fixes the failure.")
+		e.Message, e.Advised = note.Plain, note.Advised
 	}
 	t.emit(e)
 	return nil
@@ -273,6 +275,7 @@ func (t *turn) endReturn(r spec.Return, commit string, failed *spec.Failure, mis
 		e.Type = eventlog.RevertFailed
 		e.Data.Reason = failed.Reason
 		e.Data.Error = failed.Message
+		t.keepAdvice(failed)
 	}
 	t.emit(e)
 	t.j.Revert.Next++

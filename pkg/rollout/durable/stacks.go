@@ -65,6 +65,7 @@ func (t *turn) deployAll(ctx context.Context, c builtinCall) (any, error) {
 			// A deployment can fail even after all its stacks were deployed. In that case, mark every service as failed so that the step fails too.
 			if p.Failure != nil && (!slices.Contains(p.Deployed, target.Service) || len(p.Deployed) == len(j.work.Targets)) {
 				failed[target.Service] = p.Failure
+				t.keepAdvice(p.Failure)
 			}
 		}
 		failures[j.work.Environment()] = failed
@@ -303,7 +304,7 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 	if j.approved != nil && j.approved.Reply != "" { // The approvers have seen the warnings, but the drift may be newer.
 		for _, d := range h.Diagnostics {
 			if d.Severity == diag.Warning && codes.IsOfDrift(d.Code) {
-				t.warnOnce("%s: %s", d.Summary, d.Detail)
+				t.warnOnce("%s", d.Advised.Of(d.Summary+": "+d.Detail))
 			}
 		}
 		return nil
@@ -370,7 +371,7 @@ func (t *turn) reportWarnings(ctx context.Context, p *jobRecord, runID string) e
 		message := texts.Fit(e.Message, maxEventText)
 		if e.Type == runlog.Warned && len(p.Warnings) < maxWarnings && !slices.Contains(earlier, message) {
 			p.Warnings = append(p.Warnings, message)
-			t.warn("%s", message)
+			t.warn("%s", e.Advised.Of(message))
 		}
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
@@ -227,21 +228,21 @@ func (f freshness) superseded(ctx context.Context, r *versions.Record) error {
 // stale returns the failure for a rollout that is out of date because a stack has changed. Pass true for newer if the change was made after
 // the rollout began. The message then suggests overwriting the change with --allow-stale.
 func (f freshness) stale(newer bool, format string, args ...any) error {
-	next := spec.StartNew
+	next := diag.Say(spec.StartNew)
 	switch {
 	case f.j.Revert.Open():
-		return spec.Failf("stale", "the revert is stale: %s", fmt.Sprintf(format, args...))
+		return spec.Failf("stale", "the revert is stale: %s", diag.Sayf(format, args...))
 	case f.order.Legacy:
 	case f.inReview:
-		next = "Reject the request. `slipway runs show " + f.order.ID + "` then says how to go on."
+		next = diag.Say("Reject the request. ", diag.Slipway("runs show", f.order.ID), " then says how to go on.")
 	case newer && f.beforeRetry:
-		next = "Start a new rollout, or overwrite that with `slipway rollout retry " + f.order.ID + " --allow-stale`."
+		next = diag.Say("Start a new rollout, or overwrite that with ", diag.Slipway("rollout retry", f.order.ID).Flags("--allow-stale"), ".")
 	case newer: // The message is stored, so the command is left to the views, which know whether it works now.
-		next = "Start a new rollout, or overwrite that in a retry with --allow-stale."
+		next = diag.Say("Start a new rollout, or overwrite that in a retry with --allow-stale.")
 	default:
-		next = "A retry asks for an approval of the new plan."
+		next = diag.Say("A retry asks for an approval of the new plan.")
 	}
-	return spec.Failf("stale", "the rollout is stale: %s. %s", fmt.Sprintf(format, args...), next)
+	return spec.Failf("stale", "the rollout is stale: %s. %s", diag.Sayf(format, args...), next)
 }
 
 // changedSinceStart reports whether a stack has changed since the rollout began. It normally compares the state with a digest that was

@@ -10,6 +10,7 @@ import (
 	rule "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -233,8 +234,8 @@ func (t *turn) waitIfHeld(err error) error {
 		return err
 	}
 
-	t.warnOnce("the step waits until the older rollout %s has finished with %s; `slipway cancel %s` ends that rollout without a revert",
-		held.older, held.stack, held.older)
+	t.warnOnce("the step waits until the older rollout %s has finished with %s; %s ends that rollout without a revert", held.older, held.stack,
+		diag.Slipway("cancel", held.older))
 	return pause(kindPark, min(t.now().Sub(t.j.Pending.Since)/10, maxOlderPoll))
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -118,6 +119,7 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 		err = spec.Failf(failed.Code, "%s", failed.Message)
 	}
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
+		t.keepAdvice(failed)
 		t.emit(t.summary.CloseOut(failed.Reason, failed.Message)...)
 	} else if err != nil {
 		return nil, err
@@ -245,6 +247,7 @@ func (t *turn) emit(events ...eventlog.Event) {
 		if e.Type == rollout.StepFailed {
 			e.Code = t.j.Code
 		}
+		e.Advised = e.Advised.And(t.j.Advised)
 		e = fitted(e)
 		t.j.Events = append(t.j.Events, e)
 		t.summary.Add(e)
@@ -255,18 +258,23 @@ func fitted(e eventlog.Event) eventlog.Event {
 	e.Data = fitEvent(e.Data)
 	e.Message = texts.Fit(e.Message, maxEventText)
 	e.By = texts.Fit(e.By, maxEventText)
+	e.Advised = e.Advised.In(e.Message, e.Data.Error)
 	return e
 }
 
 func (t *turn) warn(text string, args ...any) {
-	t.emit(eventlog.Event{Type: eventlog.Warned, Message: fmt.Sprintf(text, args...)})
+	message := diag.Sayf(text, args...)
+	t.emit(eventlog.Event{Type: eventlog.Warned, Message: message.Plain, Advised: message.Advised})
 }
+
+// keepAdvice remembers the commands of a failure whose message an event will repeat. failure may be nil.
+func (t *turn) keepAdvice(failure error) { t.j.Advised = t.j.Advised.And(diag.AdvisedBy(failure)) }
 
 // warnOnce is like warn, but does not repeat the warning. It is needed because an unfinished call is executed again in every invocation of
 // the rollout.
 func (t *turn) warnOnce(text string, args ...any) {
-	if message := fmt.Sprintf(text, args...); !slices.Contains(t.j.Pending.Warnings, message) {
-		t.j.Pending.Warnings = append(t.j.Pending.Warnings, message)
+	if message := diag.Sayf(text, args...); !slices.Contains(t.j.Pending.Warnings, message.Plain) {
+		t.j.Pending.Warnings = append(t.j.Pending.Warnings, message.Plain)
 		t.warn("%s", message)
 	}
 }

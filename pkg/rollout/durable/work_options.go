@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -169,19 +169,20 @@ func (w *Work) address(text string) (versions.Address, bool) {
 	return at, true
 }
 
-// commandOrFlag matches a command in backquotes, or a command-line flag that is optionally preceded by the word "pass".
+// commandOrFlag matches a text in backquotes, which stays as it is, or a command-line flag that is optionally preceded by the word "pass".
 var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 
 // stepAdvice rewrites the advice in a deploy or destroy error for a rollout, where the user sets step options instead of command-line
 // flags. For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that
 // defines the rollout's steps to follow the advice.
-func stepAdvice(next string) (advice string, changesFlow bool) {
-	if consentFlags().MatchString(next) {
-		return consentFlags().ReplaceAllStringFunc(next, consentOption), true
+func stepAdvice(next diag.Text) (advice diag.Text, changesFlow bool) {
+	next = next.WithSpelled()
+	if consentFlags().MatchString(next.Plain) {
+		return next.Advised.Of(consentFlags().ReplaceAllStringFunc(next.Plain, consentOption)), true
 	}
 
 	options := option.StepNames()
-	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
+	advice = next.Advised.Of(commandOrFlag().ReplaceAllStringFunc(next.Plain, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")
 		i := slices.IndexFunc(options, func(name string) bool { return strings.EqualFold(name, strings.ReplaceAll(flag, "-", "")) })
 		if i < 0 || strings.HasPrefix(match, "`") {
@@ -189,47 +190,57 @@ func stepAdvice(next string) (advice string, changesFlow bool) {
 		}
 		changesFlow = true
 		return map[string]string{"Pass ": "Set ", "pass ": "set "}[verb] + "the step's option " + options[i]
-	})
-	if strings.Contains(next, moves.FileName) { // The file is part of the commit, so it needs a new rollout.
+	}))
+
+	if strings.Contains(next.Plain, moves.FileName) { // The file is part of the commit, so it needs a new rollout.
 		return advice, true
 	}
-	if strings.Contains(next, "slipway refactor") {
-		return "If the resource was renamed or moved, run `slipway refactor --write` and commit " + moves.FileName + ".", true
+	if slices.ContainsFunc(next.Advised, func(q diag.Quote) bool { return q.Path == "refactor" }) {
+		return diag.Say("If the resource was renamed or moved, run ", diag.Slipway("refactor").Flags("--write"), " and commit ", moves.FileName, "."), true
 	}
 	return advice, changesFlow
 }
 
-// commandOnStacks matches a command in backquotes that has the address of a stack, or that takes its stacks from the app.
-var commandOnStacks = lazy.Regexp("`slipway (?:refactor\\b|[a-z -]+ '?[0-9]{12}/)[^`]*")
-
-// inPlace completes the commands in some advice with what a rollout takes from its environment, which no other command knows. Each gets the
-// role of its stack's account. A refactor without an address also gets the account and the region, with which it has to run the app. roles
-// has the role of each account. plane is the ARN of a resource of the control plane, or "".
-func inPlace(advice string, stacks []addrs.StackRef, roles map[string]string, plane string) string {
+// inPlace completes the commands in some advice with what a rollout takes from its environment, which no other command knows. One that
+// names a stack gets the role of that stack's account. A refactor without an address also gets the account and the region, with which it
+// has to run the app. roles has the role of each account. plane is the ARN of a resource of the control plane, or "".
+func inPlace(advice diag.Text, stacks []addrs.StackRef, roles map[string]string, plane string) diag.Text {
 	if len(stacks) == 0 {
 		return advice
 	}
-	return commandOnStacks().ReplaceAllStringFunc(advice, func(command string) string {
+	return advice.WithSpelled().Complete(func(command diag.Command) diag.Command {
 		var account string
-		for word := range strings.FieldsSeq(command) {
-			if a := addrs.ParseStack(strings.Trim(word, "'")); a.Account != "" && !strings.Contains(word, "=") {
-				account = a.Account
-			}
+		for _, address := range command.Stacks() {
+			account = cmp.Or(addrs.ParseStack(address).Account, account)
 		}
-		if account == "" {
-			words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" '=/.~", r) })
-			at := stacks[max(slices.IndexFunc(stacks, func(s addrs.StackRef) bool { return slices.Contains(words, s.Name) }), 0)]
+
+		if account == "" && command.Path == "refactor" {
+			at := stackInFlags(command, stacks)
 			account = at.Account
-			command += " --account " + at.Account + " --region " + at.Region
+			command = command.Option("--account", at.Account).Option("--region", at.Region)
 			if home, err := arn.Parse(plane); err == nil && home.Region != at.Region {
-				command += " --plane-region " + home.Region
+				command = command.Option("--plane-region", home.Region)
 			}
 		}
+
 		if role := roles[account]; role != "" {
-			command += " --role-arn " + texts.ForShell(role)
+			command = command.Option("--role-arn", role)
 		}
 		return command
 	})
+}
+
+// stackInFlags returns the first of the stacks whose name is part of a value of the command, such as that of --move, or else the first one.
+func stackInFlags(command diag.Command, stacks []addrs.StackRef) addrs.StackRef {
+	var names []string
+	for _, arg := range command.Args {
+		names = append(names, strings.FieldsFunc(arg.Stack+arg.Value, func(r rune) bool { return strings.ContainsRune("=/.~", r) })...)
+	}
+	return stacks[max(slices.IndexFunc(stacks, func(s addrs.StackRef) bool { return slices.Contains(names, s.Name) }), 0)]
+}
+
+func withoutFullStop(text diag.Text) diag.Text {
+	return text.Advised.Of(strings.TrimSuffix(text.Plain, "."))
 }
 
 // rolesToAdvise returns the role of each account of some targets, if the user has to name it. A control plane chooses the roles itself, and
@@ -247,10 +258,10 @@ func (e *Engine) rolesToAdvise(targets []spec.Target) (roles map[string]string) 
 }
 
 // wayOut returns the advice of a run's stacks for the failures that a retry would repeat, after a full stop. It is "" if there is none.
-func (e *Engine) wayOut(ctx context.Context, w Work, runID string) (advice string, _ error) {
+func (e *Engine) wayOut(ctx context.Context, w Work, runID string) (advice diag.Text, _ error) {
 	children, err := e.childRuns(ctx, runID)
 	if err != nil {
-		return "", err
+		return diag.Text{}, err
 	}
 	for _, child := range children {
 		if child.Result == runlog.ResultSucceeded {
@@ -258,12 +269,13 @@ func (e *Engine) wayOut(ctx context.Context, w Work, runID string) (advice strin
 		}
 		nested, err := e.wayOut(ctx, w, child.RunID)
 		if err != nil {
-			return "", err
+			return diag.Text{}, err
 		}
-		advice += nested
+		advice = diag.Say(advice, nested)
 		for _, d := range child.Diagnostics {
 			if d.Code == codes.ResourceDeleted || d.Code == codes.DeleteFailed {
-				advice += ". " + strings.TrimSuffix(inPlace(d.Next, []addrs.StackRef{child.Stack}, e.rolesToAdvise(w.Targets), e.Runs.Plane), ".")
+				next := inPlace(d.NextText(), []addrs.StackRef{child.Stack}, e.rolesToAdvise(w.Targets), e.Runs.Plane)
+				advice = diag.Say(advice, ". ", withoutFullStop(next))
 			}
 		}
 	}

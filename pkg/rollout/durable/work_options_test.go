@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
@@ -17,7 +18,8 @@ func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
 		"Run `slipway destroy --remove-protection` for it.":     "",
 		"Run `slipway onboard`, and pass --yes to that command": "",
 	} {
-		advice, changesFlow := stepAdvice(next)
+		said, changesFlow := stepAdvice(diag.Say(next))
+		advice := said.Plain
 		if want == "" && (advice != next || changesFlow) || want != "" && (advice != want || !changesFlow) {
 			t.Errorf("the advice for %q is %q, and %t that it changes the flow", next, advice, changesFlow)
 		}
@@ -25,21 +27,21 @@ func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
 }
 
 func TestAdviceForARenameNamesTheFile(t *testing.T) {
-	advice, _ := stepAdvice("Move it with `slipway refactor` first.")
-	if !strings.Contains(advice, "`slipway refactor --write`") || strings.Contains(advice, "option moves") {
+	advice, _ := stepAdvice(diag.Say("Move it with ", diag.Slipway("refactor"), " first."))
+	if !strings.Contains(advice.Plain, "`slipway refactor --write`") || strings.Contains(advice.Plain, "option moves") {
 		t.Errorf("the advice is %q", advice)
 	}
 }
 
 func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
 	stacks := []addrs.StackRef{{Account: "1", Region: "us-east-1", Name: "Edge"}, {Account: "2", Region: "eu-west-1", Name: "Data"}}
-	const command = "slipway refactor --move Data/Purchases=Data/Orders"
+	command := diag.Slipway("refactor").Option("--move", "Data/Purchases=Data/Orders")
 	for plane, want := range map[string]string{
 		"": " --account 2 --region eu-west-1",
 		"arn:aws:states:eu-west-1:1:stateMachine:run": " --account 2 --region eu-west-1",
 		"arn:aws:states:us-east-1:1:stateMachine:run": " --account 2 --region eu-west-1 --plane-region us-east-1",
 	} {
-		if got := inPlace("Run `"+command+"`.", stacks, nil, plane); got != "Run `"+command+want+"`." {
+		if got := inPlace(diag.Say("Run ", command, "."), stacks, nil, plane).Plain; got != "Run `"+command.Line()+want+"`." {
 			t.Errorf("with the control plane %q, the advice is %q", plane, got)
 		}
 	}
@@ -56,13 +58,17 @@ func TestAdvisedCommandsNameTheRoleOfTheStepsEnvironment(t *testing.T) {
 		"--local":         {&Engine{Runs: &run.Engine{}, Simulated: true}, ""},
 		"a control plane": {&Engine{Runs: &run.Engine{Plane: "arn:aws:states:eu-west-1:1:stateMachine:run"}}, ""},
 	} {
-		for command, added := range map[string]string{
-			"slipway refactor --move Data/Purchases=Data/Orders": " --account 222222222222 --region eu-west-1",
-			"slipway state rm 222222222222/eu-west-1/Data Jobs":  "",
-			"slipway drift 222222222222/eu-west-1/Data":          "",
+		for _, advised := range []struct {
+			command diag.Command
+			added   string
+		}{
+			{diag.Slipway("refactor").Option("--move", "Data/Purchases=Data/Orders"), " --account 222222222222 --region eu-west-1"},
+			{diag.Slipway("state rm").On(targets[0].Place).With("Jobs"), ""},
+			{diag.Slipway("state rm").On(targets[0].Place).With("111111111111/us-east-1/physical-id"), ""},
+			{diag.Slipway("drift").On(targets[0].Place), ""},
 		} {
-			got := inPlace("`"+command+"`", stackRefsOf(targets), c.engine.rolesToAdvise(targets), c.engine.Runs.Plane)
-			if want := "`" + command + added + c.want + "`"; got != want {
+			got := inPlace(diag.Say(advised.command), stackRefsOf(targets), c.engine.rolesToAdvise(targets), c.engine.Runs.Plane).Plain
+			if want := "`" + advised.command.Line() + advised.added + c.want + "`"; got != want {
 				t.Errorf("with %s, the advice is %s, want %s", name, got, want)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -73,6 +74,8 @@ type Event struct {
 	Subject string `json:"subject,omitempty"`
 	// Code identifies Message or Data.Error, if Slipway's logic depends on which it is.
 	Code string `json:"code,omitempty"`
+	// Advised has the commands that Message and Data.Error advise.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // RevertReply is the value of Data.Reply that identifies the approval request for a revert.

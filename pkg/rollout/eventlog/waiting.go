@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -22,6 +23,8 @@ type RunWait struct {
 	// For and Reason are those of runlog.Waiting. The reason for an approval has the command that gives it.
 	For    string `json:"for"`
 	Reason string `json:"reason"`
+	// Advised has the commands that Reason advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// approval is set if For is "approval". Its run may be that of one stack of RunID.
 	approval standing.Pending
 }
@@ -35,6 +38,7 @@ func runWaitOf(started Event, waiting runlog.Header) RunWait {
 
 	w.For = waiting.Waiting.Kind()
 	w.Reason = waiting.Waiting.Reason
+	w.Advised = waiting.Waiting.Advised
 	if pending := standing.PendingOf(waiting); pending != nil {
 		w.approval = *pending
 	}
@@ -50,8 +54,8 @@ func (w RunWait) Pending() *standing.Pending {
 }
 
 // Sentence describes the wait for people.
-func (w RunWait) Sentence() string {
-	return "Run " + texts.JoinNonEmpty(" in ", w.RunID, w.Environment) + " waits: " + w.Reason + "."
+func (w RunWait) Sentence() diag.Text {
+	return diag.Say("Run ", texts.JoinNonEmpty(" in ", w.RunID, w.Environment), " waits: ", w.Advised.Of(w.Reason), ".")
 }
 
 // RunWait returns what the runs of a rollout's current step or revert wait for, or nil if none waits. An approval comes first, because

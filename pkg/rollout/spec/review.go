@@ -55,6 +55,8 @@ type Plan struct {
 	Error string `json:"error,omitempty"`
 	// Stale lists the reasons why the plan is out of date. If there are any, the step would fail if it ran now.
 	Stale []string `json:"stale,omitempty"`
+	// Advised has the commands that Error and Stale advise.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -294,6 +295,8 @@ func (o *Order) Arguments() map[string]any {
 type Failure struct {
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
+	// Advised has the commands that Message advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // StartNew is the advice for a failure that a retry can't fix.
@@ -301,6 +304,9 @@ const StartNew = "Start a new rollout."
 
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
+
+// AdvisedCommands implements diag.Advisor.
+func (f *Failure) AdvisedCommands() diag.Advised { return f.Advised }
 
 // ReasonPrefix begins each of Slipway's own reasons.
 const ReasonPrefix = "com.slipway.reason."
@@ -310,5 +316,6 @@ func (f *Failure) Code() string { return strings.TrimPrefix(f.Reason, ReasonPref
 
 // Failf returns a Failure with one of Slipway's own reason codes.
 func Failf(code, format string, args ...any) *Failure {
-	return &Failure{Reason: ReasonPrefix + code, Message: fmt.Sprintf(format, args...)}
+	message := diag.Sayf(format, args...)
+	return &Failure{Reason: ReasonPrefix + code, Message: message.Plain, Advised: message.Advised}
 }

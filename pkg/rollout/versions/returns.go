@@ -16,8 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
-const seeList = "`slipway rollout list --versions` shows the versions of each environment."
-
 // InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if their records have the same App field or
 // share a version. If several apps have an environment with that name, only those with a covered stack count. If that leaves several,
 // the stack argument must be the name of a stack in the desired app. The error is diag.Diagnostics.
@@ -42,8 +40,8 @@ func InEnvironment(all []Observed, environment, stack string, covered func(addrs
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "environment_not_found",
-		Summary: "no rollout has deployed " + cmp.Or(stack, "anything") + " to an environment " + environment, Next: seeList,
-	}
+		Summary: "no rollout has deployed " + cmp.Or(stack, "anything") + " to an environment " + environment,
+	}.WithNext(diag.Slipway("rollout list").Flags("--versions"), " shows the versions of each environment.")
 	if several && len(apps) == 0 {
 		d.Summary = "none of the apps that your admission rules cover has an environment " + environment
 	}

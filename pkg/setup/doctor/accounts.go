@@ -173,7 +173,7 @@ func (x *checkRun) otherStorage(ctx context.Context, name string, inside *aws.Co
 	repository := targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
 	if missing, ok := errors.AsType[*asset.MissingTargetError](err); ok {
-		x.addCheck(name, finding.Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
+		x.addCheck(name, finding.Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next.Plain)
 		return
 	}
 	x.addCheck(name, finding.Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",

@@ -131,7 +131,7 @@ func (x *checkRun) storage(ctx context.Context, name string, checker asset.Targe
 		case err == nil:
 			exist = append(exist, t.String())
 		case errors.As(err, &absent):
-			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
+			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected).Plain
 		default:
 			x.addCheck(name, finding.Unknown, t.String()+" could not be checked: "+err.Error(), "")
 		}

@@ -103,10 +103,9 @@ func (f Files) unknownAccount() error {
 		Severity: diag.Error, Code: "state_account_unknown", Stack: f.Name, Account: f.Account,
 		Summary: fmt.Sprintf("the state of stack %s in %s does not say which account it belongs to", f.Name, f.Region),
 		Detail:  "an earlier release or cdkd wrote it, and its resources have no ARNs that name one account",
-		Next: "Find the resources that `slipway state show " + addrs.InCommand(listed) + "` lists. " +
-			"Then repeat the command with --state-account and their account: " +
-			f.Account + " to use this state, or " + listed.Account + " to keep it for the bucket's own account.",
-	}}
+	}}.WithNext("Find the resources that ", diag.Slipway("state show").On(listed), " lists. ",
+		"Then repeat the command with --state-account and their account: ",
+		f.Account, " to use this state, or ", listed.Account, " to keep it for the bucket's own account.")
 }
 
 // Confirm checks that Locate would still return this address. While a run waits for a stack's lock, the stack can be moved or deployed.

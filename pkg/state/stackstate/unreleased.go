@@ -17,8 +17,8 @@ func LockNotReleased(stack addrs.StackRef, cause error) diag.Diagnostic {
 		Severity: diag.Warning, Code: codes.LockNotReleased, Stack: stack.Name, Summary: "the run has ended, but its lock could not be released", Detail: cause.Error(),
 	}
 	stack.Name = cmp.Or(state.Printable(stack.Name), "STACK")
-	d.Next = "Correct the cause, which blocks the next command too. That command then releases the lock, and so does " +
-		"`slipway force-unlock " + addrs.InCommand(stack) + "`."
+	d = d.WithNext("Correct the cause, which blocks the next command too. That command then releases the lock, and so does ",
+		diag.Slipway("force-unlock").On(stack), ".")
 	return d
 }
 

@@ -46,8 +46,10 @@ func (f Files) History(ctx context.Context) (*History, error) {
 	h := &History{files: f, bucket: f.store.Objects.Versioning(), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
 		stack := addrs.StackRef{Account: f.Account, Region: f.Region, Name: f.Name}
-		return nil, h.errorDiagnostics("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
-			"To back up the state, save what `slipway state pull "+addrs.InCommand(stack)+"` prints. `slipway state push --help` says how to restore it.")
+		return nil, h.errorDiagnostics("earlier versions of the state are not kept here",
+			"they come from the versioning of an S3 bucket, and --local has no bucket",
+			"To back up the state, save what ", diag.Slipway("state pull").On(stack), " prints. ",
+			diag.Slipway("state push").Flags("--help"), " says how to restore it.")
 	}
 	var err error
 	if h.States, err = h.bucket.Versions(ctx, f.StateKey()); err != nil {
@@ -58,8 +60,10 @@ func (f Files) History(ctx context.Context) (*History, error) {
 		return nil, h.errorDiagnostics(fmt.Sprintf("stack %q has no versions of its state in %s of account %s", f.Name, f.Region, f.Account),
 			"it was never deployed there, its versions have expired, or the state bucket has no versioning", "Check the stack's name, --region and --account.")
 	case len(h.States) == 1 && h.States[0].ID == objectstore.UnversionedID:
-		return nil, h.errorDiagnostics("the state bucket has kept no earlier versions of the state", "the bucket's versioning was off when the state was last written",
-			"Turn it on with `aws s3api put-bucket-versioning`, so that later versions are kept. `slipway state push STACK FILE` restores a backup.")
+		return nil, h.errorDiagnostics("the state bucket has kept no earlier versions of the state",
+			"the bucket's versioning was off when the state was last written",
+			"Turn it on with `aws s3api put-bucket-versioning`, so that later versions are kept. ",
+			diag.Slipway("state push", "STACK", "FILE"), " restores a backup.")
 	}
 	if h.sidecars, err = h.bucket.Versions(ctx, h.sidecarKey()); err != nil {
 		return nil, h.explain(err)
@@ -69,8 +73,8 @@ func (f Files) History(ctx context.Context) (*History, error) {
 
 func (h *History) sidecarKey() string { return h.files.store.SidecarKey(h.files.Name, h.files.Region) }
 
-func (h *History) errorDiagnostics(summary, detail, next string) diag.Diagnostics {
-	return diag.Diagnostics{{Severity: diag.Error, Code: "state_versions_unavailable", Stack: h.files.Name, Summary: summary, Detail: detail, Next: next}}
+func (h *History) errorDiagnostics(summary, detail string, next ...any) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Code: "state_versions_unavailable", Stack: h.files.Name, Summary: summary, Detail: detail}}.WithNext(next...)
 }
 
 // explain converts an access-denied error into a diag.Diagnostics error, which names the permissions to grant and is not retried. It
@@ -81,7 +85,7 @@ func (h *History) explain(err error) error {
 		return err
 	}
 	return h.errorDiagnostics("the versions of the state can't be read", denied.Action+" is denied on the state bucket",
-		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from `slipway bootstrap`.")
+		"With --direct, allow s3:ListBucketVersions and s3:GetObjectVersion for your role. A control plane gets them from ", diag.Slipway("bootstrap"), ".")
 }
 
 // Load reads the state version States[i]. It also finds the entry that describes this version (a state.Generation) in the versions of the

@@ -39,13 +39,15 @@ func (s *ErasingStore) Delete(ctx context.Context, key string, cond Condition) e
 }
 
 // EraseAdvice says what to do about versions that could not be deleted.
-const EraseAdvice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run `slipway scrub`."
+func EraseAdvice() diag.Text {
+	return diag.Say("Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run ", diag.Slipway("scrub"), ".")
+}
 
 // EraseWarning returns a warning that old object versions could not be deleted from the state bucket. The argument "what" describes those
 // objects in words.
 func EraseWarning(what string, cause error) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "secret_not_erased", Summary: "the state bucket may keep old versions of " + what,
-		Detail: cause.Error(), Next: EraseAdvice,
-	}
+		Detail: cause.Error(),
+	}.WithNext(EraseAdvice())
 }

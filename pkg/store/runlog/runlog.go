@@ -503,3 +503,9 @@ func PutEach(ctx context.Context, s Store, runID string, in Status, ops []Op) ([
 		return stored, nil
 	})
 }
+
+// SetReason sets Reason to a text that may advise commands.
+func (op *Op) SetReason(reason diag.Text) {
+	op.Reason = reason.Plain
+	op.Advised = op.Advised.And(reason.Advised).In(op.Reason, op.Waiting)
+}

@@ -38,7 +38,7 @@ func (p Pending) ID() string {
 }
 
 // Command returns the command that gives the approval.
-func (p Pending) Command() string { return "slipway runs approve " + p.ID() }
+func (p Pending) Command() diag.Command { return diag.Slipway("runs approve", p.ID()) }
 
 // Actions says why a reviewer can't decide a pending approval now. Each field is the error that the decision would get, or nil if the
 // decision is possible. Views offer only the possible decisions.

@@ -53,7 +53,7 @@ func TestOf(t *testing.T) {
 
 func TestOnlyARunThatNeedsAnApprovalHasOnePending(t *testing.T) {
 	h := runlog.Header{RunID: "r1", Status: runlog.StatusNew, Waiting: &runlog.Waiting{For: runlog.ForApproval}}
-	if got := standing.PendingOf(h).Command(); got != "slipway runs approve r1" {
+	if got := standing.PendingOf(h).Command().Line(); got != "slipway runs approve r1" {
 		t.Errorf("the command is %q", got)
 	}
 

@@ -218,7 +218,7 @@ func (e Executor) clean(ctx context.Context, runID string, input runstore.Operat
 		}
 		if err != nil && op.Attributes != "" {
 			op.Code = "secret_not_erased"
-			op.Reason = "the state bucket may keep a NoEcho response: " + err.Error() + ". " + objectstore.EraseAdvice
+			op.SetReason(diag.Say("the state bucket may keep a NoEcho response: ", err, ". ", objectstore.EraseAdvice()))
 			e.Events.Operation(ctx, runID, input, op, runlog.Warned)
 		}
 	}

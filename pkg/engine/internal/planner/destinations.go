@@ -150,8 +150,8 @@ func (c *destinationCheck) missing(d *destination, err *asset.MissingTargetError
 	stack := c.req.Stacks[d.stacks[0]].Name
 	out := diag.Diagnostic{
 		Severity: diag.Error, Code: codes.AssetStorageMissing, Stack: stack, Summary: err.Summary(),
-		Detail: "stack " + stack + " has assets that are published there", Next: err.Next,
-	}
+		Detail: "stack " + stack + " has assets that are published there",
+	}.WithNext(err.Next)
 	if len(d.stacks) > 1 {
 		out.Detail = fmt.Sprintf("%d stacks have assets that are published there, starting with %s", len(d.stacks), stack)
 	}

@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"errors"
+	"reflect"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -52,7 +53,7 @@ func TestAFailureIsMaskedAndWrapsNothing(t *testing.T) {
 		{&provider.Error{Kind: provider.KindInvalid}, provider.Error{Kind: provider.KindInvalid}},
 	} {
 		var got *provider.Error
-		if !errors.As(m.failure(c.err), &got) || *got != c.want {
+		if !errors.As(m.failure(c.err), &got) || !reflect.DeepEqual(*got, c.want) {
 			t.Errorf("%v becomes %+v, want %+v", c.err, got, c.want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -66,10 +67,8 @@ func findPolicy(ctx context.Context, c *call) (sdk.Found, error) {
 	case err != nil:
 		return found, err
 	case !c.Doubt:
-		return sdk.Found{}, &provider.Error{
-			Kind: provider.KindAlreadyExists, Code: "AlreadyExists",
-			Message: "the bucket already has a policy: import it with `slipway import`, or delete it",
-		}
+		message := diag.Say("the bucket already has a policy: import it with ", diag.Slipway("import"), ", or delete it")
+		return sdk.Found{}, &provider.Error{Kind: provider.KindAlreadyExists, Code: "AlreadyExists", Message: message.Plain, Advised: message.Advised}
 	case sdk.Text(stored(found.Properties["PolicyDocument"])) == sdk.Text(stored(sdk.Parsed(c.Properties["PolicyDocument"]))):
 		found.Properties["PolicyDocument"] = c.Properties["PolicyDocument"]
 	}

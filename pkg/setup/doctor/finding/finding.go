@@ -3,6 +3,7 @@ package finding
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/grants"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Verdict is the outcome of a check.
@@ -23,8 +24,18 @@ type Check struct {
 	Detail  string  `json:"detail"`
 	// Next tells the user how to fix the problem.
 	Next string `json:"next,omitempty"`
+	// Advised has the commands that Detail and Next advise.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// Role is set if an execution role lacks permissions.
 	Role *Role `json:"role,omitempty"`
+}
+
+// WithNext returns the check with another next step, whose parts are those of diag.Say.
+func (c Check) WithNext(parts ...any) Check {
+	next := diag.Say(parts...)
+	c.Next = next.Plain
+	c.Advised = c.Advised.And(next.Advised).In(c.Detail, c.Next)
+	return c
 }
 
 // Role identifies an execution role and lists the IAM actions that it is missing.
