@@ -89,7 +89,7 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	case f.Migrate && (selects || f.Auto):
 		return t, "", usage("--migrate-from-cloudformation takes the whole stack", "Leave out the flags that select resources.")
 	case f.Migrate:
-		t, question = migration(f.handover)
+		t, question = migrationCall(f.handover)
 		return t, question, nil
 	case f.handover.Name != "" || f.handover.Abort:
 		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Add that flag.")

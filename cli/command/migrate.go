@@ -71,12 +71,12 @@ func runMigrate(ctx context.Context, inv *invocation, f *migrateFlags, args []st
 	if f.Share != "" {
 		return usage("--share belongs to --check", "Add that flag.")
 	}
-	t, question := migration(f.handover)
+	t, question := migrationCall(f.handover)
 	return handOver(ctx, inv, f.ownershipFlags, args, t, question)
 }
 
-// migration returns the request to migrate a stack from CloudFormation to Slipway, and the question that the user must confirm first.
-func migration(in tasks.HandoverInput) (_ taskCall, question string) {
+// migrationCall returns the request to migrate a stack from CloudFormation to Slipway, and the question that the user must confirm first.
+func migrationCall(in tasks.HandoverInput) (_ taskCall, question string) {
 	if in.Abort {
 		return taskCall{command: tasks.Migrate, input: in}, "Leave these with CloudFormation?"
 	}

@@ -22,6 +22,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands/migration"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -54,7 +56,7 @@ func runChecks(ctx context.Context, clients *accounts.Accounts, in request.Stack
 		return nil, err
 	}
 	defer func() { err = cmp.Or(err, db.Close()) }()
-	e := &run.Engine{Clock: clock.Real{}}
+	e := &run.Engine{Clock: clock.Real{}, Commands: commands.All{}}
 	if e.Objects, err = objects.New(db, e.Clock); err != nil {
 		return nil, err
 	}
@@ -77,7 +79,7 @@ func runChecks(ctx context.Context, clients *accounts.Accounts, in request.Stack
 		stack.Name = name
 		return stack
 	})
-	checked := run.CheckMigrations(ctx, e, stacks, begin)
+	checked := migration.CheckStacks(ctx, e, stacks, begin)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

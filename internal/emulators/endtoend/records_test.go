@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -81,7 +82,7 @@ func (u user) wantOutput(t *testing.T, args []string, want int, text, secret str
 // allowTasks changes the admission policy (the file that says who may run which commands), so that callers may run all commands that
 // inspect or edit state. The change lasts until the next test replaces the policy.
 func (w *world) allowTasks() {
-	commands, _ := json.Marshal(run.TaskCommands())
+	commands, _ := json.Marshal(commands.Names())
 	body := bytes.Replace(policy(w.descriptor, w.prefix), []byte(`"drift"`), bytes.Trim(commands, "[]"), 1)
 	if _, err := w.plane.Engine.Objects.Put(w.Context(), layout.PolicyKey, body, objectstore.Condition{}); err != nil {
 		w.Fatal(err)

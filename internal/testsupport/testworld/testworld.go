@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -41,7 +42,7 @@ func New(t testing.TB) *World {
 	}
 }
 
-// Connect makes the deploy engine e use the test's in-memory stores, and returns e. The engine's clock must already be set. Each engine
+// Connect makes the deploy engine e use the test's in-memory stores and the state commands, and returns e. The engine's clock must already be set. Each engine
 // represents one process.
 func (w *World) Connect(e *run.Engine) *run.Engine {
 	e.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
@@ -51,6 +52,7 @@ func (w *World) Connect(e *run.Engine) *run.Engine {
 		return w.Intercept(c, func() error { return do(w.Log) })
 	})
 	e.States = &state.Store{Objects: e.Objects, Clock: e.Clock, Searches: new(state.SearchCache)}
+	e.Commands = commands.All{}
 	return w.Guard.Engine(e)
 }
 

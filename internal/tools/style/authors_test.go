@@ -24,17 +24,17 @@ type author struct {
 var authors = []author{
 	// The caller.
 	{[]string{"Submitted", "StackSubmitted"}, []string{
-		"cli/command/migrate_check_access.go", "pkg/controlplane/schedule", "pkg/engine/run/migrationcheck.go", "pkg/engine/submit",
+		"cli/command/migrate_check_access.go", "pkg/controlplane/schedule", "pkg/engine/commands/migration/check_stacks.go", "pkg/engine/submit",
 		"pkg/mode/inprocess", "pkg/rollout/durable",
 	}},
 	// The parent of a nested stack.
 	{[]string{"StackSubmitted"}, []string{
-		"pkg/engine/internal/draft/nested.go", "pkg/engine/internal/nested/request.go", "pkg/engine/internal/planner/nested.go",
+		"pkg/engine/commands/draft/nested.go", "pkg/engine/internal/nested/request.go", "pkg/engine/internal/planner/nested.go",
 		"pkg/engine/internal/planner/nested_rollback.go",
 	}},
 	// A migration, which describes the stack that CloudFormation has deployed.
 	{[]string{"StackSubmitted"}, []string{
-		"pkg/engine/internal/migration/check.go", "pkg/engine/internal/migration/deployed.go",
+		"pkg/engine/commands/migration/check.go", "pkg/engine/commands/migration/deployed.go",
 	}},
 	// Admission.
 	{[]string{"Admitted", "StackAdmitted"}, []string{

@@ -1,6 +1,8 @@
 package style
 
 import (
+	"go/ast"
+	"go/token"
 	"maps"
 	"os"
 	"slices"
@@ -36,8 +38,24 @@ var engineClients = map[string]string{
 const service = "github.com/aws/aws-sdk-go-v2/service/"
 
 func TestTheEngineLinksOnlyWhatIsListed(t *testing.T) {
-	checkImports(t, "pkg/engine/run", func(e edge) bool {
+	checkImports(t, "pkg/engine/commands", func(e edge) bool {
 		return e.fromLibrary || matches(engineLinks, e.to) || matches(engineClients[e.from], e.to)
+	})
+}
+
+// The state commands lie above the engine, which knows them only as run.Commands.
+func TestTheEngineDoesNotImportTheStateCommands(t *testing.T) {
+	eachFile(t, func(name string, _ *token.FileSet, file *ast.File) {
+		isEngine := within(name, "pkg/engine/run") || within(name, "pkg/engine/internal")
+		if !isEngine || strings.HasSuffix(name, "_test.go") {
+			return
+		}
+
+		for _, dir := range importsOf(file) {
+			if within(dir, "pkg/engine/commands") {
+				t.Errorf("%s imports %s", name, dir)
+			}
+		}
 	})
 }
 

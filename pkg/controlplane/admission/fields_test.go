@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -111,7 +111,7 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 	fields := map[string]bool{}
 	fieldsOf(reflect.TypeFor[Submission](), fields)
 	fieldsOf(reflect.TypeFor[Options](), fields)
-	for _, command := range run.TaskCommands() {
+	for _, command := range commands.Names() {
 		input, listed := inputs[command]
 		if !listed {
 			t.Errorf("add the input of the command %s to inputs", command)

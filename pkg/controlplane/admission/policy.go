@@ -30,10 +30,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
@@ -80,7 +80,7 @@ type Rule struct {
 	Accounts []string `json:"accounts,omitempty"`
 	// Regions are the regions that the stacks may be deployed to. The default is any region.
 	Regions []string `json:"regions,omitempty"`
-	// Commands are the allowed commands: deploy, destroy, rollback, plan, cancel, approve, or any of run.TaskCommands. The default is
+	// Commands are the allowed commands: deploy, destroy, rollback, plan, cancel, approve, or a state command, such as drift. The default is
 	// deploy, plan and cancel. A rule that allows a command also allows planning and cancelling it. "*" allows every command except
 	// approve, so that a team with all commands can't approve its own rollouts.
 	Commands []string `json:"commands,omitempty"`
@@ -136,7 +136,7 @@ func (r Role) account() string {
 // knownCommands returns the commands that are valid in a policy.
 func knownCommands() []string {
 	known := []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
-	for _, c := range run.TaskCommands() {
+	for _, c := range commands.Names() {
 		known = append(known, string(c))
 	}
 	return known

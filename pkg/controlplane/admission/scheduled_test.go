@@ -3,8 +3,8 @@ package admission
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -17,7 +17,7 @@ func TestATaskNeedsARuleThatNamesIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	web := addrs.StackRef{Account: own, Region: "eu-west-1", Name: "web"}
-	for _, command := range append(run.TaskCommands(), runlog.CommandDestroy) {
+	for _, command := range append(commands.Names(), runlog.CommandDestroy) {
 		for _, force := range []bool{false, true} {
 			_, no := p.Decide(Ask{Who: Who{Principal: "ann"}, Command: command, Of: runlog.CommandDeploy, Stack: web, Own: own, Options: request.Options{Force: force}})
 			if (no == nil) != (command == tasks.StateRemove && !force) {

@@ -71,7 +71,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		return refuse("nothing is admitted here")
 	case !runIDPattern().MatchString(in.RunID):
 		return refuse("the run ID is not valid")
-	case !slices.Contains(admitted, in.Command) && !isTask(in.Command) && !query:
+	case !slices.Contains(admitted, in.Command) && !e.isTask(in.Command) && !query:
 		return refuse("run %s: there is no such command", in.RunID)
 	case in.Upload == nil:
 		return refuse("run %s: there is no upload", in.RunID)
@@ -201,7 +201,7 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 			req.After = after
 			req.InboxKey = upload.Key
 		}
-		if err == nil && !isTask(h.Command) {
+		if err == nil && !e.isTask(h.Command) {
 			e.readsOfOpen(h).startEarly(ctx)
 		}
 		if err == nil {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/localdb"
@@ -107,7 +108,8 @@ func moveToSQLite(w *world, runID string) {
 	h := w.header(runID)
 	must(log.CreateRun(w.Context(), h))(w)
 	w.engine = &run.Engine{
-		Objects: store, Log: log, States: &state.Store{Objects: store, Clock: w.clk}, Clock: w.clk,
+		Commands: commands.All{},
+		Objects:  store, Log: log, States: &state.Store{Objects: store, Clock: w.clk}, Clock: w.clk,
 		Providers: w.cloud, Assets: w, Facts: w, Executions: w, Holder: "process-1",
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -19,7 +20,7 @@ const cancelledByYou = "the run was cancelled by you@desk"
 
 // canceller is an engine in the process of somebody who cancels: no fault strikes it.
 func (w *world) canceller() *run.Engine {
-	return &run.Engine{Objects: w.objects, Log: w.log, States: w.states, Clock: w.clk}
+	return &run.Engine{Objects: w.objects, Log: w.log, States: w.states, Clock: w.clk, Commands: commands.All{}}
 }
 
 func (w *world) cancel(runID string) {

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -72,7 +73,7 @@ func base64Decoded(text string) (decoded string) {
 
 // Each caller submits each command for the stack prod. It names prod openly, and also hides it in the input of a run for its own stack.
 func TestNobodyReadsOrChangesWhatItsRuleDoesNotCover(t *testing.T) {
-	commands := append(run.TaskCommands(), runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, runlog.CommandPlan,
+	commands := append(commands.Names(), runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, runlog.CommandPlan,
 		runlog.CommandCancel, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit)
 	all := string(encoded(admission.Open().Rules[0].Commands))
 	rules := map[string]string{

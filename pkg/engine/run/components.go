@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/executor"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/imports"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
@@ -102,7 +101,7 @@ func (e *Engine) planner() planner.Planner {
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
-		CloudFormation: e.CloudFormation, Fetcher: e.fetcher(), ImportEntry: imports.EntryForDeploy, Publishers: e.Uploads,
+		CloudFormation: e.CloudFormation, Fetcher: e.fetcher(), Importer: e.Commands, Publishers: e.Uploads,
 		Cache: scheduler.PlannerCache(e.memory()),
 	}
 }

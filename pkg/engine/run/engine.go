@@ -17,7 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -30,7 +30,7 @@ import (
 )
 
 // Engine executes the steps of runs. The package comment defines its terms. Objects, Log, States, Clock, Providers, Assets, Facts,
-// Executions and Holder are required. The comments of the other fields say what they enable.
+// Commands, Executions and Holder are required. The comments of the other fields say what they enable.
 //
 // An Engine keeps nothing in memory that a run needs to continue. Each step reads the run from Objects and Log, so any process may take
 // the next step, and the steps are idempotent. After a crash the stores have a header, the decisions so far, and an intent for every call
@@ -51,6 +51,8 @@ type Engine struct {
 	Providers Providers
 	Assets    Publisher
 	Facts     Facts
+	// Commands has the state commands.
+	Commands Commands
 	// Lookups are the optional requests that a plan makes to an account.
 	Lookups Lookups
 	// CloudFormation reads and changes CloudFormation's stacks. If it is nil, the account has none, like the sandbox.
@@ -79,7 +81,7 @@ type Engine struct {
 	// another state bucket keeps the asset. It returns a warning for each storage in which that has failed. It may be nil.
 	RegisterBucket func(ctx context.Context, a request.Asset, env asset.Env) diag.Diagnostics
 	// TaskReports sends the report of a state command to its caller. It is nil where nothing is uploaded.
-	TaskReports statecmd.Reports
+	TaskReports task.Reports
 	// Queries handles the uploads that need no stack run, such as approvals. It may be nil.
 	Queries Queries
 	// StartRollout starts the rollout of an upload with a flow, given the upload's open run. It is idempotent. It is nil where nothing is

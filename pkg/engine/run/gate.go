@@ -85,7 +85,7 @@ func (e *Engine) passGateAsTask(ctx context.Context, h *runlog.Header) (held *st
 	if err != nil {
 		return nil, nil, err
 	}
-	needsApproval := planner.DemandsApproval(req) && !taskKinds[h.Command].ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
+	needsApproval := planner.DemandsApproval(req) && !e.Commands.Kind(h.Command).ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
 	if h.Status != runlog.StatusNew {
 		if !needsApproval {
 			return nil, nil, nil

@@ -116,7 +116,7 @@ func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.
 
 // previewTask takes a turn of a task's dry run. It returns a step if that needs another turn or has failed.
 func (e *Engine) previewTask(ctx context.Context, h runlog.Header, name string) (_ request.TaskReport, warnings diag.Diagnostics, _ *step.Step, _ error) {
-	p, err := e.taskRunner().Preview(ctx, h, taskKinds[h.Command], name)
+	p, err := e.taskRunner().Preview(ctx, h, e.Commands.Kind(h.Command), name)
 	if err == nil && p.Problems.HasErrors() {
 		p.Again, err = e.refuseAtGate(ctx, h, p.Problems)
 	}

@@ -89,7 +89,7 @@ func (e *Engine) PrepareReview(ctx context.Context, h runlog.Header, asked *appr
 		return nil, nil
 	}
 	planned := asked.Task.Seen
-	if !isTask(h.Command) {
+	if !e.isTask(h.Command) {
 		views, err := e.documents().Views(ctx, e.Objects, h.RunID)
 		if err != nil {
 			return nil, err

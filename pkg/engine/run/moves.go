@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/refactoring"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
@@ -93,9 +91,9 @@ func (e deploymentRun) draftMoves(ctx context.Context, h runlog.Header, req *req
 }
 
 func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.Request, planning *planner.Planner) (due dueMoves, err error) {
-	var found refactoring.Due
+	var found planner.DueMoves
 	if !planner.Reverts(*req) {
-		if found, err = refactoring.FindDue(ctx, e.states(), *req); err != nil || found.Refused != nil {
+		if found, err = e.Commands.FindDueMoves(ctx, e.states(), *req); err != nil || found.Refused != nil {
 			return due, cmp.Or(err, found.Refused.Err())
 		}
 	}
@@ -111,8 +109,8 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 	}
 	due.Stacks = slices.Concat(req.Stacks, sources)
 	var made planner.MovePlan
-	drafted, err := e.taskRunner().Draft(ctx, h, refactorOf(*req, due.movesFile), func(ctx context.Context, s *statecmd.Session) (err error) {
-		made, err = refactoring.ForDeploy(ctx, s, list)
+	drafted, err := e.taskRunner().Draft(ctx, h, refactorOf(*req, due.movesFile), func(ctx context.Context, s *task.Session) (err error) {
+		made, err = e.Commands.Move(ctx, s, list)
 		return err
 	})
 	if err != nil || len(made.Moves) == 0 {
@@ -261,10 +259,11 @@ func (e deploymentRun) applyMoves(ctx context.Context, h *runlog.Header, req *re
 	if err := e.copyReviews(ctx, h); err != nil {
 		return nil, nil, err
 	}
-	kind := creating(draft.WaitingForMacros(func(ctx context.Context, s *statecmd.Session) error {
-		_, err := refactoring.ForDeploy(ctx, s, f.Moves)
+	kind := task.WaitingForMacros(func(ctx context.Context, s *task.Session) error {
+		_, err := e.Commands.Move(ctx, s, f.Moves)
 		return err
-	}))
+	})
+	kind.Creates = true
 	out, err := e.taskRunner().TurnOfDeployment(ctx, *h, refactorOf(*req, f), kind, f.Began)
 	switch {
 	case err != nil:

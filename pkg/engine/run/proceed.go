@@ -112,7 +112,7 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput, limit time.Durati
 		switch {
 		case s.Kind == step.Open:
 			next.Action = ActionOpen
-		case s.Kind == step.Next && !isTask(h.Command):
+		case s.Kind == step.Next && !e.isTask(h.Command):
 			s.Decision = 1 // a repeated invocation must not skip the decision that the first one has stored
 			next.Action = ActionNext
 			next.Decision = s.Decision

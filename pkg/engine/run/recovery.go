@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -186,7 +186,7 @@ func (e *Engine) recoverLockHolder(ctx context.Context, held state.StandingLock)
 
 // displaceLockHolder is recoverLockHolder for a command that changes the locked stack. The dead run hands its waits to that command.
 func (e *Engine) displaceLockHolder(ctx context.Context, held state.StandingLock) (free bool, wait int, err error) {
-	return e.recoverHolder(ctx, held, held.Stack != statecmd.OwnersLock.Name)
+	return e.recoverHolder(ctx, held, held.Stack != lock.Owners.Name)
 }
 
 func (e *Engine) recoverHolder(ctx context.Context, held state.StandingLock, stop bool) (free bool, wait int, err error) {
@@ -201,8 +201,8 @@ func (e *Engine) recoverHolder(ctx context.Context, held state.StandingLock, sto
 	if err != nil {
 		return false, 0, err
 	}
-	if h.Status == runlog.StatusClosed && h.Kind == runlog.KindStack && held.Stack == statecmd.OwnersLock.Name {
-		return true, 0, stackRun{e}.release(ctx, statecmd.OwnersLock, h) // An invocation of the run has taken it and died.
+	if h.Status == runlog.StatusClosed && h.Kind == runlog.KindStack && held.Stack == lock.Owners.Name {
+		return true, 0, stackRun{e}.release(ctx, lock.Owners, h) // An invocation of the run has taken it and died.
 	}
 	if h.Status == runlog.StatusClosed && h.Kind == runlog.KindDeployment && h.Command == runlog.CommandDeploy {
 		return true, 0, e.taskRunner().Unlock(ctx, h) // A late invocation has taken it for the deployment's moves.

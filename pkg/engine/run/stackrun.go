@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -115,7 +114,7 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 	}
 	next, err := s.Decide(t.Request.Stacks[0].Acting(ctx, t.Header.RunID))
 	if err == nil && t.Number == 1 && t.File.Imports() {
-		err = e.release(ctx, statecmd.OwnersLock, t.Header)
+		err = e.release(ctx, lock.Owners, t.Header)
 	}
 	return next, err
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -25,13 +24,13 @@ func (e stackRun) planAndImport(ctx context.Context, h runlog.Header, req reques
 		return file, diags, wait, err
 	}
 	importing := lock.RunOf(h)
-	importing.Stack = statecmd.OwnersLock
+	importing.Stack = lock.Owners
 	attempt, err := e.locker().Take(ctx, importing)
 	if err != nil {
 		return file, nil, 0, err
 	}
 	if !attempt.Taken {
-		if attempt.Held != nil && e.Clock.Now().Sub(time.UnixMilli(attempt.Held.Holder.Timestamp)) > statecmd.OwnersLockWait {
+		if attempt.Held != nil && e.Clock.Now().Sub(time.UnixMilli(attempt.Held.Holder.Timestamp)) > lock.OwnersWait {
 			return file, diag.Diagnostics{*e.locker().Diagnostic(ctx, importing.Stack.StackRef, attempt)}, 0, nil
 		}
 		return file, diag.Errorf("another run has the lock for imports", "").WithCode("imports_locked"), max(attempt.Seconds, 2), e.sleepRealTime(ctx, time.Second)
@@ -39,7 +38,7 @@ func (e stackRun) planAndImport(ctx context.Context, h runlog.Header, req reques
 	invocationOf(ctx).planned = nil
 	file, diags, wait, err = e.planAndClaim(objectstore.Fresh(ctx), h, req)
 	if err == nil && (diags.HasErrors() || !file.Imports()) {
-		err = e.release(ctx, statecmd.OwnersLock, h)
+		err = e.release(ctx, lock.Owners, h)
 	}
 	return file, diags, wait, err
 }
@@ -60,5 +59,5 @@ func (e stackRun) unlockImports(ctx context.Context, h runlog.Header) error {
 	if !req.Options.ImportExisting && !restores {
 		return nil
 	}
-	return e.release(ctx, statecmd.OwnersLock, h)
+	return e.release(ctx, lock.Owners, h)
 }

@@ -4,20 +4,42 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
+// Commands are the state commands, which package commands implements. A deploy moves and imports resources with their code.
+type Commands interface {
+	// Kind describes a state command. It returns the zero value for any other command.
+	Kind(command runlog.Command) task.Kind
+	// FindDueMoves returns what the request's file of moves means for the present state.
+	FindDueMoves(ctx context.Context, states stackstate.Bucket, req request.Request) (planner.DueMoves, error)
+	// Move makes moves in a session, as `slipway refactor` does. It returns them, and those of the parts that follow them.
+	Move(ctx context.Context, s *task.Session, due []tasks.Move) (planner.MovePlan, error)
+	planner.Importer
+}
+
+// isTask reports whether a command is a state command.
+func (e *Engine) isTask(command runlog.Command) bool { return e.Commands.Kind(command).Turn != nil }
+
+// ReadingSession returns a session for a command that only reads, and starts no run.
+func (e *Engine) ReadingSession(req request.Request) *task.Session {
+	return task.Reading(e.planner(), e.Clock, req)
+}
+
 // TaskReport returns the report of a task that has ended.
 func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskReport, error) {
-	return statecmd.ReportOf(ctx, e.Objects, e.Vault, runID)
+	return task.ReportOf(ctx, e.Objects, e.Vault, runID)
 }
 
 // taskRunner executes tasks.
-func (e *Engine) taskRunner() statecmd.Runner {
-	return statecmd.Runner{
+func (e *Engine) taskRunner() task.Runner {
+	return task.Runner{
 		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Locker: e.locker(), Mover: e.mover(),
 		Reports: e.TaskReports, Linger: e.sleepRealTime, Close: e.closeHeader, Parks: e.mode().Distributed,
 	}
@@ -36,7 +58,7 @@ func (e taskRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
 		}
 		runner.Approved = seen
 	}
-	return runner.Turn(ctx, h, taskKinds[h.Command])
+	return runner.Turn(ctx, h, e.Commands.Kind(h.Command))
 }
 
 // next takes another turn.

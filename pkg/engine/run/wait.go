@@ -54,7 +54,7 @@ func (e *Engine) reportWait(ctx context.Context, h *runlog.Header, req request.R
 		return false
 	}
 	var list []runlog.Event
-	if h.Waiting == nil && isTask(h.Command) { // other runs have reported their start
+	if h.Waiting == nil && e.isTask(h.Command) { // other runs have reported their start
 		list = append(list, runstore.RunEvent(*h, 0, runlog.RunStarted))
 	}
 	ev := runstore.WaitEvent(*h, why)
@@ -151,7 +151,7 @@ func (e *Engine) wakeAtGate(ctx context.Context, runID string) {
 
 // wakeFollowers wakes the runs that wait for a run which has ended, released its locks or requested an approval.
 func (e *Engine) wakeFollowers(ctx context.Context, h runlog.Header) {
-	locks := h.Kind == runlog.KindStack || isTask(h.Command) && !taskKinds[h.Command].ReadOnly
+	locks := h.Kind == runlog.KindStack || e.isTask(h.Command) && !e.Commands.Kind(h.Command).ReadOnly
 	ordered := h.Audit != nil && (h.Audit.Uploader != nil || h.Audit.Rollout != "" || mayTakeTurns(h))
 	if !e.mode().Distributed || !locks && !ordered {
 		return

@@ -28,7 +28,7 @@ type work interface {
 
 func (e *Engine) work(h runlog.Header) work {
 	switch {
-	case isTask(h.Command):
+	case e.isTask(h.Command):
 		return taskRun{e}
 	case h.Kind == runlog.KindDeployment:
 		return deploymentRun{e}

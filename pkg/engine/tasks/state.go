@@ -1,6 +1,6 @@
 // Package tasks defines the names, inputs and results of the commands that work on a stack's state, such as import and drift. Related
-// commands share a file. A control plane's admission policy (who may do what) refers to the commands by these names. The packages statecmd
-// and migrate in pkg/engine/internal execute the commands.
+// commands share a file. A control plane's admission policy (who may do what) refers to the commands by these names. The packages in
+// pkg/engine/commands execute the commands.
 package tasks
 
 import (

@@ -9,6 +9,7 @@ package wiring
 import (
 	"log/slog"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -45,6 +46,7 @@ func New(c Config) *run.Engine {
 		Objects:     c.Objects,
 		Log:         c.Log,
 		Clock:       c.Clock,
+		Commands:    commands.All{},
 		Logger:      c.Logger,
 		StateFormat: c.StateFormat,
 		Executions:  c.Executions,

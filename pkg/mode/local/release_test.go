@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/asl"
@@ -152,7 +153,8 @@ func newUpgraded(t *testing.T) *upgraded {
 	clk := clock.Scaled{}
 	account := facts{sandbox: box}
 	u := &upgraded{sandbox: box, Engine: &run.Engine{
-		Objects: bucket, Log: &logs.Store{Objects: bucket}, Clock: clk, Outside: clock.Real{}, States: &state.Store{Objects: bucket, Clock: clk},
+		Commands: commands.All{},
+		Objects:  bucket, Log: &logs.Store{Objects: bucket}, Clock: clk, Outside: clock.Real{}, States: &state.Store{Objects: bucket, Clock: clk},
 		Providers: simulated.Registry(endpoint, sandbox.NewHTTPClient(), clk, nil), Facts: account,
 		Lookups: run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account},
 	}}

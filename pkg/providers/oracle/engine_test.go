@@ -18,6 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/asl"
@@ -92,7 +93,8 @@ func engineIn(t *testing.T, account string, clk clock.Clock, providers map[strin
 	}
 	e := &engine{account: account, providers: providers}
 	e.Engine = &run.Engine{
-		Objects: store, Log: log, Clock: clk, Outside: clock.Real{}, Holder: "oracle", States: &state.Store{Objects: store, Clock: clk},
+		Commands: commands.All{},
+		Objects:  store, Log: log, Clock: clk, Outside: clock.Real{}, Holder: "oracle", States: &state.Store{Objects: store, Clock: clk},
 		Providers: onlyDirect(e.providers), Facts: zones{}, Executions: e,
 	}
 	e.executor = machines.New(t, machines.ARNs{Run: runMachine, Settle: recoveryMachine}, machines.Handlers{Engine: e.Engine}, clk)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -22,7 +22,7 @@ func TestTheFirstPolicyAllowsEveryTaskAndGapsInAnOlderOneAreReported(t *testing.
 		t.Fatal(UnnamedCommands(first), err)
 	}
 	later := []string{"approve"}
-	for _, command := range run.TaskCommands() {
+	for _, command := range commands.Names() {
 		later = append(later, string(command))
 		under, refused := first.Decide(admission.Ask{
 			Who: admission.Who{Principal: "AIDA"}, Command: command, Stack: addrs.StackRef{Account: account, Name: "App"}, Own: account, Options: request.Options{Force: true},

@@ -9,5 +9,5 @@
 // The line only makes the order fair. Mutual exclusion comes from the conditional write of the lock.
 //
 // lock.go takes the lock, and several.go those of many stacks. line.go has the tickets, refusal.go explains why a run did not get the lock,
-// and sweeper.go removes what closed runs have left.
+// and sweeper.go removes what closed runs have left. owners.go names the lock that all stacks share.
 package lock

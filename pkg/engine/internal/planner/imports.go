@@ -20,6 +20,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
+// Importer builds state entries as `slipway import` does.
+type Importer interface {
+	// ImportEntry returns the state entry for an existing resource that a deploy imports. Diagnostics say why it can't be imported.
+	ImportEntry(ctx context.Context, p Planner, in Import) (*state.Resource, error)
+}
+
 // Import is an existing resource that a deploy imports instead of creating one.
 type Import struct {
 	Request    request.Request
@@ -96,7 +102,7 @@ func (im *importer) adopt(ctx context.Context, change diff.Change, physicalID st
 	if err != nil {
 		return "", err
 	}
-	entry, err := im.ImportEntry(ctx, im.Planner, Import{
+	entry, err := im.Importer.ImportEntry(ctx, im.Planner, Import{
 		Request: im.req, Stack: im.stack, PhysicalID: physicalID, Route: route, Change: change, Input: im.in, Result: im.result, Facts: im.facts, Places: im.places,
 	})
 	refused, err := runstore.AsDiagnostics(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -20,6 +21,23 @@ import (
 
 // A deployment with due moves is planned from the state that a refactor would leave. The planner only shows the moves.
 
+// DueMoves is what the app's file of moves means for the present state.
+//
+//	The state has               The app has       Then
+//	the source, with that type  only the target   the move is due
+//	the source and the target   only the target   refuse, unless a deployed app has had both
+//	only the source             both              refuse, unless a deployed app has had both
+//	anything else                                 nothing is due
+//
+// An expanded link is refused only for a stateful resource, and only until its entry has served the stack. Otherwise it is skipped.
+type DueMoves struct {
+	Moves   []tasks.Move
+	Refused diag.Diagnostics
+	// Reuses are the links whose addresses the app both has, and that the state bucket does not know as such yet.
+	Reuses []moves.Link
+	// Uses has what the app shows about the entries of the request's stacks, where that is new to the state bucket.
+	Uses []moves.Use
+}
 // MovePlan has the moves of a deployment, or why they can't be made.
 type MovePlan struct {
 	Moves   []Move

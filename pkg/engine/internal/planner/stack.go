@@ -59,8 +59,8 @@ type Planner struct {
 	Publishers assettrust.Judge
 	// CloudFormation is nil in the simulated AWS, which has none.
 	CloudFormation cfn.Connector
-	// ImportEntry returns the state entry for an existing resource that a deploy imports. Diagnostics say why it can't be imported.
-	ImportEntry func(context.Context, Planner, Import) (*state.Resource, error)
+	// Importer builds the entries of the resources that a deploy imports.
+	Importer Importer
 	// RecoverFirst recovers an interrupted run of a stack before the stack's rollback journal is replayed.
 	RecoverFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
 	// Moves is set for the plan of a deployment whose States has its moves applied.
