@@ -47,7 +47,8 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	case op.Status != runlog.OpSucceeded || op.Kind != plan.KindResource:
 		return
 	}
-	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
+	before := runstore.Resource(op.Before)
+	after := runstore.Resource(op.After)
 	switch {
 	case op.Role().Old:
 		ws.dropCleanupOf(op.LogicalID, before)
@@ -164,7 +165,8 @@ func leavesOld(planned plan.Operation, op runlog.Op, before, after *state.Resour
 // applyFailure applies a failed operation. It records the part of an update that took effect, drops an old resource that was deleted before
 // its replacement failed, and tracks a resource that a failed create left behind.
 func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, foreign bool) {
-	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
+	before := runstore.Resource(op.Before)
+	after := runstore.Resource(op.After)
 	ws.invalidateDigests(op)
 	ws.noteRefusedDelete(op, before)
 	ws.noteStripped(op, before)

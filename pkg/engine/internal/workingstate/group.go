@@ -107,7 +107,8 @@ func (ws *State) noteForPreview(op runlog.Op, planned plan.Operation) {
 	if !ws.Group.Preview || op.Kind != plan.KindResource {
 		return
 	}
-	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
+	before := runstore.Resource(op.Before)
+	after := runstore.Resource(op.After)
 	ws.groupChanged = true
 	action := op.Action
 	succeeded := runstore.TookEffect(op)

@@ -23,7 +23,8 @@ func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 		Touched:   runstore.MayHaveUpdated(op) && !op.OnlyReverts,
 		Gone:      op.Status == runlog.OpFailed && !op.Unfinished && op.Action == plan.ActionReplace && op.Stage == retry.StageDeleted,
 	}
-	was, after := runstore.Resource(op.Before), runstore.Resource(op.After)
+	was := runstore.Resource(op.Before)
+	after := runstore.Resource(op.After)
 	o.Entries = [2]*state.Resource{was, after}
 	if op.Action != plan.ActionReplace && !op.Role().First {
 		return o, nil

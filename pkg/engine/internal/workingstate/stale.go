@@ -142,7 +142,8 @@ func Recreated(op runlog.Op) []string {
 	if op.ChildRun != "" || !creates || !runstore.TookEffect(op) || runstore.Unchanged(op) {
 		return op.Recreated
 	}
-	before, after := runstore.Resource(op.Before), runstore.Resource(op.After)
+	before := runstore.Resource(op.Before)
+	after := runstore.Resource(op.After)
 	switch {
 	case after == nil:
 		return nil
