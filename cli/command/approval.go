@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -79,9 +80,13 @@ func (c *change) showLosses(list []plan.StackView) {
 
 	clauses := slices.Compact(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Summary }))
 	c.Streams.Notice("This deploy loses data: %s.", texts.FirstFew(clauses, namedLosses))
-	for _, command := range collections.SortUnique(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Instead })) {
-		if command != "" {
-			c.Streams.Notice("To keep the existing resources instead, answer no and run `%s`.", command)
+	commands := map[string]diag.Text{}
+	for _, l := range losses {
+		if l.Instead != "" {
+			commands[l.Instead] = l.InsteadText()
 		}
+	}
+	for _, line := range slices.Sorted(maps.Keys(commands)) {
+		c.Streams.Notice("To keep the existing resources instead, answer no and run %s.", commands[line])
 	}
 }

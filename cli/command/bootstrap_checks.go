@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/installer"
@@ -81,7 +82,7 @@ func (f *bootstrapFlags) checkStorageOnly(inv *invocation) error {
 	case "--destroy":
 		return usage("--destroy never deletes the state bucket", "Leave out "+asked+" to remove a control plane.")
 	case "--reader", "--log-prefix":
-		return usage(asked+" creates no role", "Pass --reader and --log-prefix to `slipway onboard` instead.")
+		return usage(asked+" creates no role", "Pass --reader and --log-prefix to ", diag.Slipway("onboard"), " instead.")
 	default:
 		return usage(other+" is for a control plane, and "+asked+" creates none", "Leave out "+other+", or leave out "+asked+" to install a control plane.")
 	}

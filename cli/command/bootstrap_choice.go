@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // chooseWhatToBootstrap decides whether a bootstrap prepares the account for --direct or installs a control plane, and sets the flags
@@ -67,7 +68,7 @@ func askForDirect(ctx context.Context, inv *invocation) (bool, error) {
 	choice, err := inv.Streams.Choose(ctx, "Where should your deploys run?", []views.Answer{directChoice, planeChoice})
 	if err == nil && choice == (views.Answer{}) {
 		return false, refusal("not_approved", "nothing was created, because no mode was chosen",
-			"Repeat the command and choose one. `slipway bootstrap --direct` sets up --direct.")
+			"Repeat the command and choose one. ", diag.Slipway("bootstrap").Flags("--direct"), " sets up --direct.")
 	}
 	return choice == directChoice, err
 }

@@ -1,6 +1,9 @@
 package plan
 
-import "github.com/slipway-cdk/slipway/pkg/resource/addrs"
+import (
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+)
 
 // LossKind says how a deploy loses data.
 type LossKind string
@@ -44,6 +47,8 @@ type Loss struct {
 	Summary string `json:"summary"`
 	// Instead is a command that probably does what was meant and loses nothing, such as "slipway refactor --write".
 	Instead string `json:"instead,omitempty"`
+	// Advised has the data of Instead.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// AllowChange is the value of --allow-change that covers the loss. It is empty if only --force-stateful-recreation does.
 	AllowChange string `json:"allowChange,omitempty"`
 	// Allowed is true if the request of the plan has consent for the loss.
@@ -66,3 +71,11 @@ type Consent struct {
 	PhysicalID    string         `json:"physicalId,omitempty"`
 	AnyPhysicalID bool           `json:"anyPhysicalId,omitempty"`
 }
+
+// SetInstead sets the command that loses nothing.
+func (l *Loss) SetInstead(command diag.Command) {
+	l.Instead, l.Advised = command.Line(), diag.Say(command).Advised
+}
+
+// InsteadText returns Instead as a part of a message.
+func (l Loss) InsteadText() diag.Text { return l.Advised.Of("`" + l.Instead + "`") }

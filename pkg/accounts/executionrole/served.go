@@ -84,7 +84,7 @@ func (s Served) Diagnostic(severity diag.Severity) diag.Diagnostic {
 // Explain replaces the reason and the advice of an error about something that a served account must not have.
 func (s Served) Explain(missing diag.Diagnostic) diag.Diagnostics {
 	missing.Detail = "the control plane in account " + s.PlaneAccount + " deploys to this account, and has the state of its stacks"
-	missing.Next = s.Diagnostic(diag.Error).Next
+	missing = missing.WithNext(s.Diagnostic(diag.Error).NextText())
 	return diag.Diagnostics{missing}
 }
 

@@ -50,6 +50,5 @@ func (f File) checkUnedited(path string, body []byte) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "invalid_plan_file", Summary: "the changes in " + path + " were edited after the plan was saved",
 		Detail: "a deploy takes its values from the assembly, so the file no longer shows what it would do",
-		Next:   "Make the change in the app, and save a new plan with `slipway plan -o FILE`.",
-	}}
+	}}.WithNext("Make the change in the app, and save a new plan with ", diag.Slipway("plan").Option("-o", "FILE"), ".")
 }

@@ -72,8 +72,7 @@ func Read(ctx context.Context, path string) (File, error) {
 	if err != nil {
 		return f, diag.Diagnostics{{
 			Severity: diag.Error, Code: "invalid_plan_file", Summary: path + " can't be read as a plan", Detail: err.Error(),
-			Next: "`slipway plan -o FILE` writes one.",
-		}}
+		}}.WithNext(diag.Slipway("plan").Option("-o", "FILE"), " writes one.")
 	}
 	return f, f.checkUnedited(path, body)
 }

@@ -259,8 +259,7 @@ func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload proven
 	if errors.Is(err, ErrEnded) || errors.Is(err, runlog.ErrNotFound) {
 		return e.refuseUpload(ctx, h, diag.Diagnostics{{
 			Severity: diag.Error, Code: "cancel_failed", Summary: "run " + target + " can't be cancelled", Detail: err.Error(), Path: target,
-			Next: "`slipway runs show " + target + "` shows how it ended.",
-		}})
+		}}.WithNext(diag.Slipway("runs show", target), " shows how it ended."))
 	}
 	if err != nil {
 		return step.Step{}, err

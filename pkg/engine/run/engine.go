@@ -182,7 +182,7 @@ func (e *Engine) SubmitRefused(ctx context.Context, req request.Request, why dia
 	h.StartedAt = h.CreatedAt
 	h.FinishedAt = h.CreatedAt
 	h.Diagnostics = diag.Diagnostics{why}
-	h.Failure = &runlog.Failure{Code: why.Code, Summary: why.Summary, Detail: why.Detail}
+	h.Failure = &runlog.Failure{Code: why.Code, Summary: why.Summary, Detail: why.Detail, Advised: why.Advised.In(why.Summary, why.Detail)}
 	return e.createRun(ctx, h)
 }
 

@@ -59,7 +59,7 @@ func (e *Engine) explain(ctx context.Context, runID string) explanation {
 	if err != nil {
 		e.logger().InfoContext(ctx, "the cause of a failure could not be read", "run", runID, "error", err)
 	}
-	return explanation{RunID: runID, Cause: c.String() + ". Run slipway diagnose " + runID + " for the details."}
+	return explanation{RunID: runID, Cause: c.String() + ". Run " + diag.Slipway("diagnose", runID).Line() + " for the details."}
 }
 
 // causeOf finds the cause of a run's failure. If a stack of a deployment or a nested stack has failed, the cause is that of its run.

@@ -42,8 +42,8 @@ func (e *Engine) openFlow(ctx context.Context, h runlog.Header) (step.Step, erro
 	if e.StartRollout == nil {
 		return e.refuse(ctx, h, diag.Diagnostics{{
 			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "this control plane can't start a rollout from an inbox",
-			Detail: "its planner knows no rollout function", Next: "An administrator can complete its upgrade with `slipway bootstrap`.",
-		}})
+			Detail: "its planner knows no rollout function",
+		}}.WithNext("An administrator can complete its upgrade with ", diag.Slipway("bootstrap"), "."))
 	}
 	started, err := e.StartRollout(ctx, h.RunID)
 	if err != nil {
@@ -105,7 +105,8 @@ func (e *Engine) noteStoredRollout(ctx context.Context, h *runlog.Header) error 
 	stored, err := e.hasStoredRollout(ctx, req)
 	h.Failure.Detail = h.Interruption() + "; no rollout was started"
 	if stored {
-		h.Failure.Detail = h.Interruption() + "; its rollout may have started, which `slipway runs show " + req.RolloutID() + "` shows"
+		detail := diag.Say(h.Interruption(), "; its rollout may have started, which ", diag.Slipway("runs show", req.RolloutID()), " shows")
+		h.Failure.Detail, h.Failure.Advised = detail.Plain, detail.Advised
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -171,9 +170,9 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 			Detail: "nobody approved " + texts.FirstFew(names, maxNamedStacks) + " by " + expires, Next: again,
 		}})
 	}
-	why := runlog.Waiting{For: runlog.ForApproval, ApprovalUntil: asked.Expires}
-	why.Reason = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
-		texts.FirstFew(names, maxNamedStacks), h.RunID, expires)
+	reason := diag.Sayf("the admission policy demands an approval for %s; an approver can run %s until %s",
+		texts.FirstFew(names, maxNamedStacks), diag.Slipway("runs approve", h.RunID), expires)
+	why := runlog.Waiting{For: runlog.ForApproval, Reason: reason.Plain, Advised: reason.Advised, ApprovalUntil: asked.Expires}
 	if len(asked.Reviews) > 0 { // Another reason is reported again, which notifies the remaining approvers.
 		approvers := collections.Map(asked.Reviews, audit.Reviewer)
 		why.Reason += "; so far it is approved by " + texts.FirstFew(approvers, maxNamedStacks)

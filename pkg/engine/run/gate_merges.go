@@ -138,8 +138,7 @@ func turnTimedOut(earlier string, limit time.Duration) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.StackLocked, Summary: "an earlier deploy has not ended within " + limit.String(),
 		Detail: "run " + earlier + " of the same caller has some of these stacks, and --wait-for-lock limits the wait for it",
-		Next:   "Nothing was changed. `slipway runs show " + earlier + "` shows what it does or waits for. Deploy again when it has ended.",
-	}}
+	}}.WithNext("Nothing was changed. ", diag.Slipway("runs show", earlier), " shows what it does or waits for. Deploy again when it has ended.")
 }
 
 // stopDeadStacks recovers those dead runs of an earlier deployment whose stacks a request has too. They end their waits, as they would for

@@ -160,8 +160,7 @@ func (e *Engine) closeSuperseded(ctx context.Context, h runlog.Header, key, succ
 	h.Diagnostics = diag.Diagnostics{{
 		Severity: diag.Warning, Code: codes.Superseded, Summary: summary, Path: key,
 		Detail: "it is superseded by run " + successor + ", " + newer,
-		Next:   "`slipway runs show " + successor + "` shows its result.",
-	}}
+	}}.WithNext(diag.Slipway("runs show", successor), " shows its result.")
 	h.Failure = &runlog.Failure{Code: h.Diagnostics[0].Code, Summary: h.Diagnostics[0].Summary, Detail: h.Diagnostics[0].Detail}
 	if h.Waiting == nil {
 		e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))

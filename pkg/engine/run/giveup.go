@@ -106,6 +106,5 @@ func (e stackRun) salvage(ctx context.Context, h runlog.Header) (unknown diag.Di
 func unknownOutcome(h runlog.Header, logicalID, summary, detail string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.OutcomeUnknown, Stack: h.Stack.Name, LogicalID: logicalID, Summary: summary, Detail: detail,
-		Next: "Compare the stack with " + tasks.DriftCommand(h.Stack) + ". Import or delete a new resource that its state lacks.",
-	}
+	}.WithNext("Compare the stack with ", tasks.DriftCommand(h.Stack), ". Import or delete a new resource that its state lacks.")
 }

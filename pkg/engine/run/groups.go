@@ -47,6 +47,6 @@ func checkExpired(g stackgroup.Group, name string, now time.Time) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "preview_not_expired", Summary: "preview " + name + " is no longer due to be destroyed",
-		Detail: "another run has deployed or destroyed it since its expiry", Next: "`slipway gc --previews` shows when each preview expires.",
-	}}
+		Detail: "another run has deployed or destroyed it since its expiry",
+	}}.WithNext(diag.Slipway("gc").Flags("--previews"), " shows when each preview expires.")
 }

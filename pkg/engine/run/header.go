@@ -72,7 +72,8 @@ func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.F
 		ev := runstore.RunEvent(h, 0, runlog.Warned)
 		ev.ID = runlog.EventID(0, fmt.Sprintf("warning%03d", i), runlog.Warned, 0)
 		ev.Code = d.Code
-		ev.LogicalID, ev.Origin, ev.Message = d.LogicalID, d.Origin, d.Error()
+		ev.LogicalID, ev.Origin = d.LogicalID, d.Origin
+		ev.Message, ev.Advised = d.Error(), d.Advised
 		list = append(list, ev)
 	}
 	e.events().Write(ctx, list...)
@@ -115,7 +116,7 @@ func firstFailure(diags diag.Diagnostics) *runlog.Failure {
 			if d.Path != "" {
 				detail = d.Path + ": " + detail
 			}
-			return &runlog.Failure{Code: d.Code, Summary: d.Summary, Detail: detail, LogicalID: d.LogicalID}
+			return &runlog.Failure{Code: d.Code, Summary: d.Summary, Detail: detail, LogicalID: d.LogicalID, Advised: d.Advised.In(d.Summary, detail)}
 		}
 	}
 	return nil

@@ -24,6 +24,7 @@ func (e *Engine) refuseOrAwaitLock(ctx context.Context, h runlog.Header, req req
 	}
 
 	why := runlog.Waiting{For: runlog.ForLock, Reason: busy.Summary + ": " + busy.Detail}
+	why.Advised = busy.Advised.In(why.Reason)
 	pause := time.Duration(lock.PollSeconds(waited)) * time.Second
 	held, err := e.waitAtGate(ctx, h, req, why, min(pause, left))
 	return *cmp.Or(held, &step.Step{}), err

@@ -99,8 +99,7 @@ func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.NotAdmitted, Summary: "the admission rule allows no further preview",
 		Detail: fmt.Sprintf("its limit is %d, and it has %d", limit.Max, count),
-		Next:   "Wait until a preview expires or its owner removes it. `slipway gc --previews` lists them.",
-	}}
+	}}.WithNext("Wait until a preview expires or its owner removes it. ", diag.Slipway("gc").Flags("--previews"), " lists them.")
 }
 
 // Joining describes the deploy of one stack to a group.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -23,7 +24,7 @@ type Evidence struct {
 	GuessesOutside bool
 	// Succeeded is true if the app goes on with another resource in place of a removed one. Instead is plan.Loss.Instead.
 	Succeeded bool
-	Instead   string
+	Instead   *diag.Command
 	// Emptied is the store in which the handler of a custom resource deletes data.
 	Emptied *plan.Store
 	// Left has the stores that the resource switches away from, by diff.Switch.FromID.
@@ -190,7 +191,7 @@ func (r judgedRisk) ofSwitch(s diff.Switch) plan.Loss {
 
 	loss := r.loss(plan.LossSwitched, fate, left)
 	loss.PhysicalID = s.FromID
-	loss.Instead = ""
+	loss.Instead, loss.Advised = "", nil
 	if s.Property != "" {
 		loss.Properties = []string{s.Property}
 	}
@@ -200,10 +201,14 @@ func (r judgedRisk) ofSwitch(s diff.Switch) plan.Loss {
 // loss describes a loss of the change. fate follows the resource's name.
 func (r judgedRisk) loss(kind plan.LossKind, fate string, store *plan.Store) plan.Loss {
 	changed := plan.Store{Stack: r.view.Stack, LogicalID: r.LogicalID, Type: r.Type, ConstructPath: r.Origin.ConstructPath}
-	return plan.Loss{
+	loss := plan.Loss{
 		Kind: kind, LogicalID: r.LogicalID, Type: r.Type, ConstructPath: changed.ConstructPath, PhysicalID: r.PhysicalID, Store: store,
-		Summary: nameOf(changed) + " " + fate, Instead: r.Instead, AllowChange: valuePrefix + selectable(*cmp.Or(store, &changed)).Selector(),
+		Summary: nameOf(changed) + " " + fate, AllowChange: valuePrefix + selectable(*cmp.Or(store, &changed)).Selector(),
 	}
+	if r.Instead != nil {
+		loss.SetInstead(*r.Instead)
+	}
+	return loss
 }
 
 func nameOf(s plan.Store) string {

@@ -26,8 +26,8 @@ func Refusal(losses []StackLoss) diag.Diagnostics {
 	clauses := distinct(collections.Map(losses, func(l StackLoss) string { return l.Summary }))
 	refusal := diag.Diagnostic{
 		Severity: diag.Error, Code: codes.DataLoss, Summary: "the deploy would lose data, and nobody has agreed to that",
-		Detail: strings.Join(clauses[:min(len(clauses), maxNamed)], "; "), Next: advice(losses),
-	}
+		Detail: strings.Join(clauses[:min(len(clauses), maxNamed)], "; "),
+	}.WithNext(advice(losses))
 	if more := len(clauses) - maxNamed; more > 0 {
 		refusal.Detail += "; the plan has " + texts.Plural(more, "further change") + " of this kind"
 	}
@@ -38,9 +38,11 @@ func Refusal(losses []StackLoss) diag.Diagnostics {
 }
 
 // advice begins with the commands that lose nothing.
-func advice(losses []StackLoss) string {
+func advice(losses []StackLoss) diag.Text {
 	var sentences []string
+	var advised diag.Advised
 	for _, l := range losses {
+		advised = advised.And(l.Advised)
 		switch {
 		case l.Instead == "":
 		case l.Kind == plan.LossCopy:
@@ -55,7 +57,7 @@ func advice(losses []StackLoss) string {
 	if !slices.ContainsFunc(losses, func(l StackLoss) bool { return l.AllowChange == "" }) {
 		flags = strings.Join(collections.Map(ValuesFor(losses), asFlag), " ")
 	}
-	return strings.Join(append(sentences[:min(len(sentences), maxNamed)], "If the loss is meant, deploy with `"+flags+"`."), " ")
+	return advised.Of(strings.Join(append(sentences[:min(len(sentences), maxNamed)], "If the loss is meant, deploy with `"+flags+"`."), " "))
 }
 
 func asFlag(value string) string {

@@ -2,7 +2,6 @@ package lastresort
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -17,7 +16,8 @@ func permanent(err error) bool {
 }
 
 func failure(code, format string, args ...any) error {
-	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: fmt.Sprintf(format, args...)}
+	message := diag.Sayf(format, args...)
+	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: message.Plain, Advised: message.Advised}
 }
 
 // classify converts an error from a step of the operation to a provider error.

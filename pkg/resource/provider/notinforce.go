@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
@@ -22,6 +23,8 @@ type NotInForce struct {
 	Reason string `json:"reason"`
 	// Next tells the user what to do, in whole sentences.
 	Next string `json:"next,omitempty"`
+	// Advised has the commands that Next advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 }
 
 // And returns the combination of two findings about one operation. Each may be nil, and a repeated text counts once.
@@ -40,6 +43,7 @@ func (n *NotInForce) And(other *NotInForce) *NotInForce {
 	}
 	if !strings.Contains(n.Next, other.Next) {
 		both.Next = texts.JoinNonEmpty(" ", n.Next, other.Next)
+		both.Advised = n.Advised.And(other.Advised)
 	}
 	return &both
 }

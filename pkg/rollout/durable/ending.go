@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -47,7 +48,7 @@ func (e *Engine) ending(ctx context.Context, id string, events []eventlog.Event)
 
 	end := &step{Kind: kindEnded, Result: s.Status}
 	if s.Status == string(runlog.ResultFailed) {
-		end.Cause = e.causeOf(ctx, s.Failure, events) + ". Run slipway runs show " + id + " for the details."
+		end.Cause = e.causeOf(ctx, s.Failure, events) + ". Run " + diag.Slipway("runs show", id).Line() + " for the details."
 	}
 	return end
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
@@ -149,8 +150,7 @@ func (p Plane) CheckUndelivered(ctx context.Context) finding.Check {
 	return finding.Check{
 		Name: undeliveredCheck, Verdict: finding.Warning,
 		Detail: strings.Join(append([]string{fmt.Sprintf("the dead-letter queue has %d", q.total)}, q.descriptions()...), "; "),
-		Next:   "Fix the cause, and run `slipway doctor --retry-undelivered`.",
-	}
+	}.WithNext("Fix the cause, and run ", diag.Slipway("doctor").Flags("--retry-undelivered"), ".")
 }
 
 // Retry redelivers the events in the dead-letter queue. It first passes a description of each event to the confirm callback, and stops if

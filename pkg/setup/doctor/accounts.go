@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -93,9 +94,9 @@ func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, s
 }
 
 // otherAccountAdvice tells the user how to check a role in another account, for when the caller's credentials are not enough to check it.
-func otherAccountAdvice(role string) string {
+func otherAccountAdvice(role string) diag.Text {
 	_, name, _ := strings.Cut(role, ":role/")
-	return "If slipway onboard created the role, run `slipway onboard --dry-run --role-name " + name + "` with credentials of account " + accountOf(role) + "."
+	return diag.Say("If slipway onboard created the role, run ", diag.Slipway("onboard").Flags("--dry-run").Option("--role-name", name), " with credentials of account ", accountOf(role), ".")
 }
 
 func whyNotAssumed(err error) string {
@@ -129,7 +130,7 @@ func (x *checkRun) planeMayAssume(name, role string, planner []iampolicy.Documen
 		return true
 	}
 	x.addCheck(name, finding.Failed, "the control plane may not assume "+role+", because its parameter ExecutionRoleNames does not match that name",
-		"Use a role whose name matches, or run "+x.parameterCommand("ExecutionRoleNames=PATTERN")+".")
+		"Use a role whose name matches, or run ", x.parameterCommand("ExecutionRoleNames=PATTERN"), ".")
 	return false
 }
 
@@ -173,9 +174,9 @@ func (x *checkRun) otherStorage(ctx context.Context, name string, inside *aws.Co
 	repository := targets[1]
 	err := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: account}, false).CheckTarget(ctx, bucket)
 	if missing, ok := errors.AsType[*asset.MissingTargetError](err); ok {
-		x.addCheck(name, finding.Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next.Plain)
+		x.addCheck(name, finding.Warning, "missing "+bucket.String()+", so a deploy that publishes assets there fails", missing.Next)
 		return
 	}
 	x.addCheck(name, finding.Unknown, bucket.String()+" and "+repository.String()+" can't be checked without access to the account",
-		"Run `slipway onboard --dry-run --assets-only --region "+region+"` with credentials of account "+account+".")
+		"Run ", diag.Slipway("onboard").Flags("--dry-run", "--assets-only").Option("--region", region), " with credentials of account ", account, ".")
 }

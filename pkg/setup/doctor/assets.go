@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
@@ -69,15 +70,18 @@ func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Confi
 	if awscall.Code(err) == "ParameterNotFound" {
 		return
 	}
-	next := "Don't run `cdk gc` in account " + account + " in " + region + ". "
-	var commands []string
+	var commands []diag.Text
 	if account != x.account {
-		commands = append(commands, "`slipway onboard --assets-only --region "+region+"` with credentials of that account")
+		commands = append(commands, diag.Say(diag.Slipway("onboard").Flags("--assets-only").Option("--region", region), " with credentials of that account"))
 	}
 	if x.cdkStorageOnly {
-		commands = append(commands, x.parameterCommand("AssetStorage=slipway")+" for the control plane")
+		commands = append(commands, diag.Say(x.parameterCommand("AssetStorage=slipway"), " for the control plane"))
 	}
-	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --direct --assets --region "+region+"`") + ", and deploy each stack again."
+	if len(commands) == 0 {
+		commands = append(commands, diag.Say(diag.Slipway("bootstrap").Flags("--direct", "--assets").Option("--region", region)))
+	}
+	next := diag.Say("Don't run `cdk gc` in account ", account, " in ", region, ". Or run ", diag.Join(" and ", commands...), ", and deploy each stack again.")
+
 	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
 	if err != nil {
 		x.addCheck(name, finding.Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
@@ -131,7 +135,7 @@ func (x *checkRun) storage(ctx context.Context, name string, checker asset.Targe
 		case err == nil:
 			exist = append(exist, t.String())
 		case errors.As(err, &absent):
-			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected).Plain
+			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
 		default:
 			x.addCheck(name, finding.Unknown, t.String()+" could not be checked: "+err.Error(), "")
 		}

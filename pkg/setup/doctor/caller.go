@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -18,7 +19,7 @@ import (
 )
 
 // askAdministrator is the advice for a check that needs a control plane's state bucket, which callers must not be able to read.
-const askAdministrator = "An administrator can check this with `slipway doctor`. Callers need no access to the state bucket."
+var askAdministrator = diag.Say("An administrator can check this with ", diag.Slipway("doctor"), ". Callers need no access to the state bucket.")
 
 // isCaller reports whether the credentials are those of a caller: they find the control plane, are denied its state bucket, and have no
 // other state bucket for --direct.

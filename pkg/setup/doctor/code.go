@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/setup/planecode"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -32,7 +33,7 @@ func (x *checkRun) code(ctx context.Context, client planecode.Lambda, resources 
 	}
 	if len(unrecorded) > 0 {
 		x.addCheck(codeCheck, finding.Warning, "no digest is recorded for "+strings.Join(unrecorded, ", ")+", so a caller may have chosen that code",
-			"Run `slipway bootstrap`. It uploads the code to a bucket of its own, and records the digests.")
+			"Run ", diag.Slipway("bootstrap"), ". It uploads the code to a bucket of its own, and records the digests.")
 	}
 	if len(unread) > 0 {
 		x.addCheck(codeCheck, finding.Warning, "it could not be compared: "+strings.Join(unread, "; "), "The check needs lambda:GetFunction on the control plane's functions.")

@@ -61,8 +61,8 @@ type checkRun struct {
 	byOtherTool bool
 }
 
-func (x *checkRun) addCheck(name string, v finding.Verdict, detail, next string) {
-	x.checks = append(x.checks, finding.Check{Name: name, Verdict: v, Detail: detail, Next: next})
+func (x *checkRun) addCheck(name string, v finding.Verdict, detail string, next ...any) {
+	x.checks = append(x.checks, finding.Check{Name: name, Verdict: v, Detail: detail}.WithNext(next...))
 }
 
 // concurrently runs independent groups of checks at the same time, and adds their results in the order of the groups. Each group gets a
@@ -159,12 +159,12 @@ func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 		if d.Detail != "" {
 			detail += ": " + d.Detail
 		}
-		x.addCheck(name, finding.Failed, detail, d.Next)
+		x.addCheck(name, finding.Failed, detail, d.NextText())
 		return found, false
 	}
 	x.addCheck(name, finding.OK, found.Name+" in "+found.Region+", owned by account "+found.Owner, "")
 	for _, w := range found.Warnings {
-		x.addCheck(name, finding.Warning, w.Summary, w.Next)
+		x.addCheck(name, finding.Warning, w.Summary, w.NextText())
 	}
 	x.bucketSettings(ctx, found)
 	return found, true
@@ -217,7 +217,7 @@ func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	case ok:
 		x.addCheck(name, finding.OK, good, "")
 	default:
-		x.addCheck(name, finding.Warning, bad, "`slipway bootstrap --direct --assets=false` lists the missing settings, and asks before it adds them.")
+		x.addCheck(name, finding.Warning, bad, diag.Slipway("bootstrap").Flags("--direct", "--assets=false"), " lists the missing settings, and asks before it adds them.")
 	}
 }
 
@@ -226,7 +226,7 @@ func (x *checkRun) controlPlane(d descriptor.Descriptor, err error) bool {
 	const name = "control plane"
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
-		x.addCheck(name, finding.Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
+		x.addCheck(name, finding.Warning, "there is none named "+x.Plane+" in this account and region", "Install it with ", diag.Slipway("bootstrap"), ", or deploy with --direct.")
 		return false
 	case awscall.Denied(err):
 		x.addCheck(name, finding.Warning, "your credentials may not look for one named "+x.Plane+" (ssm:GetParameter)",

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/lib/backoff"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -63,7 +64,7 @@ func (x *checkRun) compareResources(ctx context.Context, stack addrs.StackRef, r
 		switch {
 		case provider.IsNotFound(c.err):
 			x.addCheck(resourcesCheck, finding.Failed, subject+" is gone",
-				"Run "+addrs.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
+				"Run ", addrs.RemoveCommand(stack, id, "--force", "--direct"), ", and then ", diag.Slipway("bootstrap"), ". docs/control-plane/operating.md has the procedure.")
 			drifted++
 		case c.err != nil:
 			unread = append(unread, id+": "+c.err.Error())

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -74,11 +75,11 @@ func (x *checkRun) permissions(ctx context.Context, bucket statebucket.Found, fo
 }
 
 // permissionsAdvice tells the user where to find the required permissions.
-func (x *checkRun) permissionsAdvice(has bool) string {
+func (x *checkRun) permissionsAdvice(has bool) diag.Text {
 	if has {
-		return "`slipway doctor --print-caller-policy` prints what is needed."
+		return diag.Say(diag.Slipway("doctor").Flags("--print-caller-policy"), " prints what is needed.")
 	}
-	return "docs/reference/permissions.md lists the bucket permissions that --direct needs."
+	return diag.Say("docs/reference/permissions.md lists the bucket permissions that --direct needs.")
 }
 
 // principal converts a caller's ARN to the ARN of the IAM user or role. The ARN of an assumed-role session omits the role's path, so the

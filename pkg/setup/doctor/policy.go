@@ -28,7 +28,7 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 		missing := admission.MissingPolicy(diag.Error)
-		x.addCheck(admissionPolicy, finding.Failed, missing.Summary+": "+missing.Detail, missing.Next)
+		x.addCheck(admissionPolicy, finding.Failed, missing.Summary+": "+missing.Detail, missing.NextText())
 		return
 	case err != nil:
 		x.addCheck(admissionPolicy, finding.Unknown, layout.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
@@ -42,10 +42,10 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 	}
 	for _, problem := range found {
 		verdict := finding.Warning
-		next := problem.Next
+		next := problem.NextText()
 		if problem.Severity == diag.Error {
 			verdict = finding.Failed
-			next = "The control plane refuses every deploy. Get the file with `slipway policy show`, correct it, and store it with `slipway policy put FILE`."
+			next = diag.Say("The control plane refuses every deploy. Get the file with ", diag.Slipway("policy show"), ", correct it, and store it with ", diag.Slipway("policy put", "FILE"), ".")
 		}
 		x.addCheck(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
 	}
@@ -65,7 +65,7 @@ func (x *checkRun) policyWriter(role string, g iampolicy.Grants) {
 		}})
 		if err == nil && reach == iampolicy.Allowed {
 			x.addCheck(executionRole, finding.Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
-				"Deny the role changes to the state bucket. `slipway bootstrap` and `slipway onboard --trust "+x.account+"` do that for their roles.")
+				"Deny the role changes to the state bucket. ", diag.Slipway("bootstrap"), " and ", diag.Slipway("onboard").Option("--trust", x.account), " do that for their roles.")
 			return
 		}
 	}

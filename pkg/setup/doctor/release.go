@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/version"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
@@ -26,7 +27,7 @@ func (x *checkRun) release(d descriptor.Descriptor) {
 	case planeIsOlder && x.byOtherTool:
 		x.addCheck(name, finding.Warning, detail, "Upgrade the control plane with the tool that has installed it, such as `sam deploy` after `make synth`.")
 	case planeIsOlder:
-		x.addCheck(name, finding.Warning, detail, "`slipway bootstrap` upgrades the control plane to this release.")
+		x.addCheck(name, finding.Warning, detail, diag.Slipway("bootstrap"), " upgrades the control plane to this release.")
 	case d.Release == x.Release:
 		x.addCheck(name, finding.OK, "control plane and command line are "+x.Release, "")
 	case version.Older(x.Release, d.Release):
@@ -44,11 +45,11 @@ func (x *checkRun) lacksState(ctx context.Context, d descriptor.Descriptor) bool
 
 // parameterCommand returns the command that sets parameters of the control plane, each given as NAME=VALUE. `slipway bootstrap` can't update
 // a stack that CloudFormation manages.
-func (x *checkRun) parameterCommand(settings ...string) string {
+func (x *checkRun) parameterCommand(settings ...string) diag.Text {
 	if x.byOtherTool {
-		return "`sam deploy --parameter-overrides " + strings.Join(settings, " ") + "` (or `cdk deploy` with `--parameters`, if that has installed it)"
+		return diag.Say("`sam deploy --parameter-overrides ", strings.Join(settings, " "), "` (or `cdk deploy` with `--parameters`, if that has installed it)")
 	}
-	return "`slipway bootstrap --parameter " + strings.Join(settings, " --parameter ") + "`"
+	return diag.Say(diag.Slipway("bootstrap").Option("--parameter", settings...))
 }
 
 // concurrency compares the control plane's concurrency limit with the account's current Lambda concurrency.

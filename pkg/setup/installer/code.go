@@ -73,14 +73,14 @@ func (in *Installation) verifyCode(ctx context.Context, cfg aws.Config, states *
 		if f.Err != nil {
 			in.host.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "control_plane_code_unchecked", Summary: "the code of function " + f.Name + " could not be checked",
-				Detail: f.Err.Error(), Next: "Run `slipway doctor`, which repeats the check.",
-			}})
+				Detail: f.Err.Error(),
+			}}.WithNext("Run ", diag.Slipway("doctor"), ", which repeats the check."))
 		}
 		if f.Differs() {
 			problems = append(problems, diag.Diagnostic{
 				Severity: diag.Error, Code: "control_plane_code_differs", Summary: "the control plane runs other code than bootstrap has uploaded",
-				Detail: f.Difference(), Next: f.Repair(),
-			})
+				Detail: f.Difference(),
+			}.WithNext(f.Repair()))
 		}
 	}
 	return problems.Err()

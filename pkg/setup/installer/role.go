@@ -29,7 +29,7 @@ func RoleWarnings(checks []finding.Check) diag.Diagnostics {
 		if c.Verdict != finding.OK {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: "permission_missing", Summary: "the execution role may lack permissions", Detail: c.Detail,
-				Next: c.Next,
+				Next: c.Next, Advised: c.Advised,
 			})
 		}
 	}

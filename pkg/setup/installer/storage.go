@@ -84,9 +84,8 @@ func (in *Installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "asset_storage_not_created", Detail: err.Error(),
 			Summary: "Slipway's own asset storage could not be created, so the control plane publishes to the storage of cdk bootstrap",
-			Next: "Don't run `cdk gc` there. Or allow s3:CreateBucket and ecr:CreateRepository, and run `slipway bootstrap --parameter " +
-				assetStorageParameter + "=" + descriptor.OwnStorage + "`.",
-		}})
+		}}.WithNext("Don't run `cdk gc` there. Or allow s3:CreateBucket and ecr:CreateRepository, and run ",
+			diag.Slipway("bootstrap").Option("--parameter", assetStorageParameter+"="+descriptor.OwnStorage), "."))
 		return nil
 	}
 	if err == nil && !in.opts.DryRun {

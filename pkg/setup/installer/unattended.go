@@ -43,8 +43,8 @@ func PrepareUnattended(ctx context.Context, host Host, target Target, opts Optio
 	case err != nil:
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "approval_needed", Summary: "it is not known whether a control plane deploys to account " + in.account,
-			Detail: err.Error(), Next: "Allow iam:GetRole. If none does, you can also run `slipway bootstrap --direct --yes` once.",
-		}}
+			Detail: err.Error(),
+		}}.WithNext("Allow iam:GetRole. If none does, you can also run ", diag.Slipway("bootstrap").Flags("--direct", "--yes"), " once.")
 	case served != nil:
 		host.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
 		host.Notice("Nothing was created.")
@@ -56,12 +56,12 @@ func PrepareUnattended(ctx context.Context, host Host, target Target, opts Optio
 func (in *Installation) reportUnchanged(adviseStorage bool) {
 	in.host.Notice("Account %s has its state bucket, and --direct needs no control plane. Nothing was changed.", in.account)
 	if adviseStorage {
-		in.host.Notice("To create asset storage in %s, run `%s`.", in.region, storageCommand(in.region))
+		in.host.Notice("To create asset storage in %s, run %s.", in.region, storageCommand(in.region))
 	}
 }
 
-func storageCommand(region string) string {
-	return "slipway bootstrap --direct --assets --region " + region
+func storageCommand(region string) diag.Command {
+	return diag.Slipway("bootstrap").Flags("--direct", "--assets").Option("--region", region)
 }
 
 // prepareFurtherRegion creates the storage of a region that has none, and leaves the state bucket's settings alone. A region with state
@@ -116,8 +116,7 @@ func (in *Installation) warnIfDenied(err error) error {
 	in.host.Diagnostics(diag.Diagnostics{{
 		Severity: diag.Warning, Code: "asset_storage_not_created", Summary: "the asset storage of " + in.region + " could not be created",
 		Detail: err.Error(),
-		Next:   "If your stacks have assets, allow " + deniedAction(err) + ", or let an administrator run `" + storageCommand(in.region) + "` once.",
-	}})
+	}}.WithNext("If your stacks have assets, allow ", deniedAction(err), ", or let an administrator run ", storageCommand(in.region), " once."))
 	return nil
 }
 

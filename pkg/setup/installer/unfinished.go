@@ -65,8 +65,7 @@ func (in *Installation) openRunsWarning(ctx context.Context, log runlog.Store) d
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "runs_open", Summary: "open runs would stop without a rollback, and keep their locks", Detail: strings.Join(names, ", "),
-		Next: "Wait for them first, or end them with `slipway cancel RUN`.",
-	}}
+	}}.WithNext("Wait for them first, or end them with ", diag.Slipway("cancel", "RUN"), ".")
 }
 
 // openRolloutsWarning names those of the newest rollouts that have not ended.
@@ -90,8 +89,7 @@ func openRolloutsWarning(ctx context.Context, log eventlog.Log) diag.Diagnostics
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "rollouts_open", Summary: "open rollouts would stop without a revert", Detail: strings.Join(open, ", "),
-		Next: "Wait for them first, or end them with `slipway cancel ROLLOUT`.",
-	}}
+	}}.WithNext("Wait for them first, or end them with ", diag.Slipway("cancel", "ROLLOUT"), ".")
 }
 
 // previewsWarning names the previews that a control plane would destroy when they expire. machine is the ARN of its run state machine.
@@ -112,9 +110,8 @@ func previewsWarning(ctx context.Context, index stackgroup.Index, machine string
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "previews_left", Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
-		Next: "Destroy them first with `slipway destroy --preview NAME`, or later with `slipway gc --previews --delete --direct`. " +
-			"That deletes all their data. " + strings.Join(data, " "),
-	}}
+	}}.WithNext("Destroy them first with ", diag.Slipway("destroy").Option("--preview", "NAME"), ", or later with ", diag.Slipway("gc").Flags("--previews", "--delete", "--direct"), ". ",
+		"That deletes all their data. ", strings.Join(data, " "))
 }
 
 func notListed(what, actions string, err error) diag.Diagnostics {

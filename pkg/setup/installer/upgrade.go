@@ -75,8 +75,7 @@ func refuseOpenRuns(ctx context.Context, log runlog.Store, release string) error
 	commands := collections.SortUnique(collections.Map(open, func(h runlog.Header) string { return h.Root }))
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "runs_open", Summary: summary, Detail: "the new release could not finish " + strings.Join(commands, ", "),
-		Next: "Wait for them, or end them with `slipway cancel RUN`. Then repeat the command.",
-	}}
+	}}.WithNext("Wait for them, or end them with ", diag.Slipway("cancel", "RUN"), ". Then repeat the command.")
 }
 
 // fitConcurrency reads the account's Lambda concurrency limit and passes it to the control plane's stack as a parameter. It does nothing if

@@ -153,7 +153,7 @@ func (c roleClient) changeOfReadOnlyRole(ctx context.Context, r Request, have *e
 	ownsRole := have.Tags[planeTag] == r.Plane && path.Base(r.RoleName) == DefaultRoleName(r.Plane)
 	switch {
 	case r.Destroy && !ownsRole:
-		step.Details = []string{"another execution role may need it; `slipway onboard --reader none` deletes it"}
+		step.Details = []string{"another execution role may need it; " + diag.Slipway("onboard").Option("--reader", "none").String() + " deletes it"}
 		return step, nil
 	case lastReaderRemoved && len(changed(nil, r.ReadOnly.LogPrefixes)) > 0:
 		return step, noReaders()

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -116,9 +117,9 @@ func (f Function) Difference() string {
 }
 
 // Repair says what to do about a function that differs. A deploy does not update a function whose properties are unchanged.
-func (f Function) Repair() string {
-	return "Find out in CloudTrail who has changed the function or its archive. Then run `slipway bootstrap`, which uploads the archive again, and " +
-		"`aws lambda update-function-code --function-name " + f.Name + " --s3-bucket " + f.Bucket + " --s3-key " + f.Key + "`."
+func (f Function) Repair() diag.Text {
+	return diag.Say("Find out in CloudTrail who has changed the function or its archive. Then run ", diag.Slipway("bootstrap"), ", which uploads the archive again, and ",
+		"`aws lambda update-function-code --function-name ", f.Name, " --s3-bucket ", f.Bucket, " --s3-key ", f.Key, "`.")
 }
 
 // Compare reads the digest of each function in the state of a control plane's stack, if one is recorded for it.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -70,8 +69,8 @@ func (w Writer) fromOutside(s Span, stackPath string, target Stack) (entries []E
 // Entry returns the entry that has the real names of the span's stacks.
 func (s Span) Entry() Entry { return Entry{From: s.From.String(), To: s.To.String()} }
 
-// Flag returns the span as the value of `slipway refactor --move`, quoted for a shell.
-func (s Span) Flag() string { return texts.ForShell(s.From.String() + "=" + s.To.String()) }
+// Flag returns the span as the value of `slipway refactor --move`.
+func (s Span) Flag() string { return s.From.String() + "=" + s.To.String() }
 
 // Closest returns the span that names both resources, with construct paths where those determine the logical IDs.
 func (p Pair) Closest() Span {

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -96,6 +97,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		if public := secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous); e.PublicEvents && public.Message != op.Error.Message {
 			op.FullMessage = op.Error.Message
 			op.Error.Message = public.Message
+			op.Error.Advised = op.Error.Advised.In(public.Message)
 		}
 		op.Error.Source = logSource(call, perr)
 		return op
@@ -185,6 +187,7 @@ func failed(op runlog.Op, perr *provider.Error) runlog.Op {
 		message = perr.Err.Error()
 	}
 	op.Error = &runlog.OpError{Kind: perr.Kind, Code: perr.Code, Message: message, RequestID: perr.RequestID, Call: cmp.Or(perr.Call, awscall.Name(perr.Err))}
+	op.Error.Advised = perr.Advised.And(diag.AdvisedBy(perr.Err)).In(message)
 	return op
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/activity"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -100,7 +99,8 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		op.Reason = errCancelled.Error()
 		op.Code = codes.Cancelled
 	default:
-		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Message: withAdvice(failure), Err: failure})
+		message := withAdvice(failure)
+		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Message: message.Plain, Advised: message.Advised, Err: failure})
 		op.Code = codeOfFailure(failure)
 		op = withRequests(op, trail)
 	}
@@ -112,11 +112,11 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 }
 
 // withAdvice returns the message of a publisher's error. The text of a diagnostic lacks its advice, so that follows on a line of its own.
-func withAdvice(err error) string {
+func withAdvice(err error) diag.Text {
 	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
-		return texts.JoinNonEmpty("\n", err.Error(), list[0].Next)
+		return diag.Join("\n", diag.Say(err), list[0].NextText())
 	}
-	return err.Error()
+	return diag.Say(err)
 }
 
 // codeOfFailure returns the code for the error of a publisher, or "" if the error is not of a known kind.
@@ -148,7 +148,7 @@ const stagePublished = "published"
 // withOutcome returns an asset's operation after its publisher has succeeded.
 func withOutcome(op runlog.Op, outcome asset.Outcome) runlog.Op {
 	op.Status = runlog.OpSucceeded
-	op.Reason = outcome.Reason
+	op.SetReason(outcome.Advised.Of(outcome.Reason))
 	op.Code = ""
 	switch outcome.Status {
 	case asset.Present:
@@ -191,6 +191,7 @@ func (e Executor) registerBucket(ctx context.Context, o Invocation, req request.
 			ID: runlog.EventID(o.Wave, "registration."+runstore.Digest(d.Summary)[:8], runlog.Warned, 0), Type: runlog.Warned,
 			RunID: o.RunID, Root: input.Root, Command: input.Command, Stack: input.Stack, Account: input.Account, Region: input.Region,
 			LogicalID: input.Operation.LogicalID, Wave: o.Wave, Code: d.Code, Message: d.Summary + ": " + d.Detail + ". " + d.Next,
+			Advised: d.Advised,
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -215,9 +216,9 @@ func stopped(op runlog.Op, why string) runlog.Op {
 }
 
 // keptWait says why a stopping run keeps waiting for an operation, for how long, and what gives that up. It returns "" for any other wait.
-func (c *providerCall) keptWait(o Invocation, op runlog.Op, progress provider.Progress) string {
+func (c *providerCall) keptWait(o Invocation, op runlog.Op, progress provider.Progress) diag.Text {
 	if !isStopping(op) || o.lockLost || op.NotBefore.Sub(op.StoppingSince) <= stopGrace {
-		return ""
+		return diag.Text{}
 	}
 
 	var reason string
@@ -245,9 +246,9 @@ func (c *providerCall) keptWait(o Invocation, op runlog.Op, progress provider.Pr
 		limit = fmt.Sprintf("for at most %d requests", retry.MaxUnknownOutcomes)
 	}
 
-	wayOut := "`slipway force-unlock " + addrs.InCommand(addrs.Outermost(c.input.State().StackRef)) + "` gives it up"
+	wayOut := diag.Say(diag.Slipway("force-unlock").On(addrs.Outermost(c.input.State().StackRef)), " gives it up")
 	if c.pollsCloudControlDelete(op) {
-		wayOut = "Slipway can't give up a delete that Cloud Control has accepted"
+		wayOut = diag.Say("Slipway can't give up a delete that Cloud Control has accepted")
 	}
-	return "the run is stopping, but has to wait because " + reason + ", " + limit + "; " + wayOut
+	return diag.Say("the run is stopping, but has to wait because ", reason, ", ", limit, "; ", wayOut)
 }

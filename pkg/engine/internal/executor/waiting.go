@@ -25,9 +25,11 @@ const maxWaiting = 8 << 10
 // reportWait emits what an unfinished operation waits for, unless that is what it has reported last. op.NotBefore must be the time of
 // its next request.
 func (e Executor) reportWait(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, progress provider.Progress) runlog.Op {
-	sentence := e.waitingFor(c.req, op, progress, c.keptWait(o, op, progress))
+	kept := c.keptWait(o, op, progress)
+	sentence := e.waitingFor(c.req, op, progress, kept.Plain)
 	if sentence != op.Waiting {
 		op.Waiting = sentence
+		op.Advised = op.Advised.And(kept.Advised).In(op.Reason, op.Waiting)
 		op.Reports++
 		e.Events.Progress(ctx, o.RunID, c.input, op)
 	}

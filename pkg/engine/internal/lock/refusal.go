@@ -26,14 +26,14 @@ func (l Locker) Diagnostic(ctx context.Context, ref addrs.StackRef, result Resul
 	switch {
 	case len(unreleased) > 0:
 		d.Detail = "run " + holder + " has ended, but its lock can't be released: " + unreleased[0].Detail
-		d.Next = unreleased[0].Next
+		*d = d.WithNext(unreleased[0].NextText())
 		return d
 	case holder != "":
 		d.Detail = result.Held.Summary()
 	case result.Held != nil:
 		held := *result.Held
-		held.Stack = addrs.InCommand(addrs.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack})
-		d.Detail = held.Error()
+		held.Stack = addrs.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack}.WholeAddress()
+		*d = d.WithDetail(&held)
 	case result.Ahead > 0:
 		d.Summary = "it is not this run's turn on stack " + stack
 	}
@@ -46,11 +46,13 @@ func (l Locker) Diagnostic(ctx context.Context, ref addrs.StackRef, result Resul
 		d.Next = "Run the command again when the other run is done, or give it more time with --wait-for-lock."
 	}
 	if holder != "" {
-		wayOut := "To stop the run that has the lock, run `slipway cancel " + holder + "`."
+		wayOut := diag.Say("To stop the run that has the lock, run ", diag.Slipway("cancel", holder), ".")
 		if l.Log != nil {
-			wayOut = cmp.Or(waits.WhyStillLocked(ctx, l.Log, result.Held.Holder.Owner), wayOut)
+			if why := waits.WhyStillLocked(ctx, l.Log, result.Held.Holder.Owner); why != "" {
+				wayOut = diag.Say(why)
+			}
 		}
-		d.Next += " " + wayOut
+		*d = d.WithNext(d.Next, " ", wayOut)
 	}
 	return d
 }

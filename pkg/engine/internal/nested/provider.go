@@ -180,6 +180,7 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 	failed := &provider.Error{Kind: provider.KindFailed, Code: codeStackFailed, Message: "the run of nested stack " + h.Stack.Name + " has failed"}
 	if f := h.Failure; f != nil {
 		failed.Message = "nested stack " + h.Stack.Name + ": " + f.Summary
+		failed.Advised = f.Advised
 		if f.Detail != "" {
 			failed.Message += ": " + f.Detail
 		}
@@ -187,6 +188,7 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 	for _, d := range h.Diagnostics {
 		if d.Severity == diag.Error && d.Code == codes.DataLoss { // The plan of the deployment could not give this advice.
 			failed.Message += ". " + d.Next
+			failed.Advised = failed.Advised.And(d.Advised)
 		}
 	}
 	if in.Creates() && h.StateETag == "" {

@@ -49,8 +49,7 @@ func (c *planning) warnOfUnmovedAssets() diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the assets stay in the storage of cdk bootstrap, where `cdk gc` would delete them",
 		Detail: "Slipway has no storage of its own in this account and region, or cdk.json or the control plane turns it off",
-		Next:   "`slipway doctor` says how to set it up. The next deploy after that moves the assets.",
-	}}
+	}}.WithNext(diag.Slipway("doctor"), " says how to set it up. The next deploy after that moves the assets.")
 }
 
 // warnOfCDKGarbageCollection returns one warning for each account and region with stacks that keep the storage of cdk bootstrap.
@@ -63,7 +62,7 @@ func (d *deployment) warnOfCDKGarbageCollection() (diags diag.Diagnostics) {
 		}
 	}
 	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
-		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Summary: tasks.WarningOfCDKStorage(byPlace[place])})
+		diags = append(diags, diag.Diagnostic{Severity: diag.Warning}.WithSummary(tasks.WarningOfCDKStorage(byPlace[place])))
 	}
 	return diags
 }

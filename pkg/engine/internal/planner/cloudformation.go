@@ -121,8 +121,7 @@ func (c *planning) checkDuplicate() diag.Diagnostics {
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
 			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",
-			Next:   "To take over the existing resources instead, run `slipway migrate " + addrs.InCommand(withConsumers(c.req, s.StackRef)...) + "`.",
-		}}
+		}}.WithNext("To take over the existing resources instead, run ", diag.Slipway("migrate").On(withConsumers(c.req, s.StackRef)...), ".")
 	}
 	return nil
 }
@@ -137,8 +136,7 @@ func (c *planning) checkExported() diag.Diagnostics {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: "stack " + s.Name + " was exported to CloudFormation",
 		Detail: "CloudFormation manages its resources in stack " + name + ", and this deploy would create a second copy of them",
-		Next:   "Deploy it with `cdk deploy`, or return it to Slipway with `" + migration(s, name) + "`.",
-	}
+	}.WithNext("Deploy it with `cdk deploy`, or return it to Slipway with ", migration(s, name), ".")
 	if c.plan.twin.exportErr != nil {
 		d.Next += " If that stack has been deleted, allow cloudformation:DescribeStacks for the role that deploys, so that Slipway can see it."
 	}
@@ -146,10 +144,10 @@ func (c *planning) checkExported() diag.Diagnostics {
 }
 
 // migration returns the command that takes over CloudFormation's stack of the given name.
-func migration(s request.Stack, name string) string {
-	command := "slipway migrate " + addrs.InCommand(s.StackRef)
+func migration(s request.Stack, name string) diag.Command {
+	command := diag.Slipway("migrate").On(s.StackRef)
 	if name != s.Name {
-		command += " --cfn-stack-name " + name
+		command = command.Option("--cfn-stack-name", name)
 	}
 	return command
 }

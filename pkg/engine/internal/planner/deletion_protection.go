@@ -126,20 +126,20 @@ func protectedBy(settings []string, properties map[string]any) string {
 }
 
 // adviseOnProtection says how to turn a resource's protection off, and how to retain the resource.
-func (c *planning) adviseOnProtection(change diff.Change, r *state.Resource) string {
+func (c *planning) adviseOnProtection(change diff.Change, r *state.Resource) diag.Text {
 	const inAWS = "Turn the protection off in AWS. "
 	const inApp = "Turn the protection off in the app and deploy it, or turn it off in AWS. "
 	const withoutOption = "To retain the resource, pass --delete-retained=false."
 	unused := change.Leftover != ""
 	switch {
 	case c.req.Options.DeleteRetained && !unused && diff.Retained(r.DeletionPolicy):
-		return inApp + withoutOption
+		return diag.Say(inApp, withoutOption)
 	case unused:
-		return inAWS + "To retain the resource, run " + addrs.RemoveCommand(c.stack.StackRef, change.Leftover) + "."
+		return diag.Say(inAWS, "To retain the resource, run ", addrs.RemoveCommand(c.stack.StackRef, change.Leftover), ".")
 	case c.req.Options.DeleteRetained:
-		return inApp + "To retain the resource, deploy it with RemovalPolicy.RETAIN, and pass --delete-retained=false."
+		return diag.Say(inApp, "To retain the resource, deploy it with RemovalPolicy.RETAIN, and pass --delete-retained=false.")
 	}
-	return inApp + "To retain the resource, deploy it with RemovalPolicy.RETAIN."
+	return diag.Say(inApp, "To retain the resource, deploy it with RemovalPolicy.RETAIN.")
 }
 
 // warnOfDeletionProtection names the resources that a deploy deletes, and that were deployed with deletion protection.

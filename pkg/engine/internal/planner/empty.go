@@ -4,7 +4,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // warnOfEmptyStacks returns a warning for each stack of a deploy whose template has no resources.
@@ -34,6 +33,5 @@ func checkEmptiedMember(s request.Stack, was stackgroup.Membership, spec stackgr
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "stack " + s.Name + " has no resources any more, but this deploy can't destroy it", Detail: detail,
-		Next: data.Sentence() + " Leave the stack out, or run `slipway destroy " + addrs.InCommand(s.StackRef) + "`.",
-	}}
+	}}.WithNext(data.Sentence(), " Leave the stack out, or run ", diag.Slipway("destroy").On(s.StackRef), ".")
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -74,8 +73,8 @@ func (c *planning) checkMemberToRemove() diag.Diagnostics {
 		return c.refuseMember("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
 	case c.at.command == runlog.CommandDestroy && s.Part.Pruned && exists && !was.Preview && was.Context != c.req.Options.Context:
 		return c.refuseMember("was deployed with other context, so it is not pruned", "the app may still have it under that context",
-			stackgroup.DataOf(c.working.Persisted).Sentence()+
-				" Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+addrs.InCommand(s.StackRef)+" --from-state`.")
+			stackgroup.DataOf(c.working.Persisted).Sentence(),
+			" Give each context a group of its own. If the app no longer has the stack, run ", diag.Slipway("destroy").On(s.StackRef).Flags("--from-state"), ".")
 	}
 	return nil
 }
@@ -90,7 +89,7 @@ func (c *planning) checkMemberToDeploy(ctx context.Context) (diag.Diagnostics, e
 		return c.refuseMember("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources."), nil
 	case other && was.Preview:
 		return c.refuseMember("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
-			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`. "+c.dataOfGroup(ctx, was.Name).SentenceOn("The preview")).WithCode(codes.StackInPreview), nil
+			"Pass --preview ", was.Name, ", or first run ", diag.Slipway("destroy").Option("--group", was.Name), ". ", c.dataOfGroup(ctx, was.Name).SentenceOn("The preview")).WithCode(codes.StackInPreview), nil
 	case other && spec.Preview:
 		return c.refuseMember("exists outside preview "+spec.Name, "an existing stack can't become part of a preview",
 			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively."), nil
@@ -112,8 +111,8 @@ func (planner Planner) dataOfGroup(ctx context.Context, name string) stackgroup.
 	return stackgroup.ReadGroupData(ctx, planner.States, g)
 }
 
-func (c *planning) refuseMember(summary, detail, next string) diag.Diagnostics {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " " + summary, Detail: detail, Next: next}}
+func (c *planning) refuseMember(summary, detail string, next ...any) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " " + summary, Detail: detail}}.WithNext(next...)
 }
 
 // checkGroup checks the plans of a deploy against the index. The run of each stack repeats that when it joins the group.

@@ -50,19 +50,18 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 
 func leftNote(ref addrs.StackRef, group string, req request.Request, data stackgroup.Data) diag.Diagnostic {
 	// Without --from-state, the address could select a stack of the app whose construct ID is the name of the one that has left.
-	command := "run `slipway destroy " + addrs.InCommand(ref) + " --from-state`."
+	command := diag.Say("run ", diag.Slipway("destroy").On(ref).Flags("--from-state"), ".")
 	wholeApp := len(req.Stacks)+len(req.Skipped) >= len(req.App) // --prune needs it, and the advice must not add a Stage.
 	if requested := req.Options.Group; wholeApp && group != "" && group == requested.Name && !requested.Prune {
-		command = "deploy with --prune, or " + command
+		command = diag.Say("deploy with --prune, or ", command)
 	}
-	next := "If you no longer need it, " + command
+	next := diag.Say("If you no longer need it, ", command)
 	if data.Possible() {
-		next = "If you have renamed it, run `slipway refactor --write --additional-stack-name " + ref.Name + "` before you deploy. " +
-			"If you no longer need it or its data, " + command
+		next = diag.Say("If you have renamed it, run ", diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", ref.Name), " before you deploy. ",
+			"If you no longer need it or its data, ", command)
 	}
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "stack_left_app", Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
 		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
-		Next:   data.Sentence() + " " + next,
-	}
+	}.WithNext(data.Sentence(), " ", next)
 }

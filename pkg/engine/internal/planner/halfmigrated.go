@@ -82,8 +82,7 @@ func (d *deployment) checkOmitted() diag.Diagnostics {
 	found := diag.Diagnostic{
 		Severity: diag.Warning, Summary: "these stacks are left out, because CloudFormation manages them: " + names,
 		Detail: "a second copy would be connected to the stacks that are in use, so their outputs are read from CloudFormation",
-		Next:   "Deploy them with `cdk deploy --exclusively`, or take them over with `slipway migrate " + addrs.InCommand(d.leaving.stacks...) + "`.",
-	}
+	}.WithNext("Deploy them with `cdk deploy --exclusively`, or take them over with ", diag.Slipway("migrate").On(d.leaving.stacks...), ".")
 	if d.leaving.impossible {
 		found.Severity = diag.Error
 		found.Summary = "these stacks can't be deployed, because CloudFormation manages them: " + names

@@ -18,9 +18,9 @@ import (
 // This file advises an import where that keeps a resource which no move can bring to its new address.
 
 // adviceForNewType is for a resource that gets another type, as when the CDK's Table becomes a TableV2.
-func adviceForNewType(stack addrs.StackRef, oldID, newID, physicalID string) string {
-	return "To keep the resource and its data under the new type, run " + addrs.RemoveCommand(stack, oldID) + " and " +
-		tasks.ImportCommand(stack, tasks.Finding{LogicalID: newID, PhysicalID: physicalID}) + "."
+func adviceForNewType(stack addrs.StackRef, oldID, newID, physicalID string) diag.Text {
+	return diag.Say("To keep the resource and its data under the new type, run ", addrs.RemoveCommand(stack, oldID), " and ",
+		tasks.ImportCommand(stack, tasks.Finding{LogicalID: newID, PhysicalID: physicalID}), ".")
 }
 
 // withAdviceForNewTypes puts the import first in the advice of each refusal that only a change of type has caused.
@@ -37,7 +37,7 @@ func (c *comparison) withAdviceForNewTypes(diags diag.Diagnostics) diag.Diagnost
 		if d.Code == codes.DataLoss {
 			otherwise = " To get a new, empty one, pass --force-stateful-recreation."
 		}
-		diags[i].Next = adviceForNewType(c.stack.StackRef, oldID, d.LogicalID, old.PhysicalID) + otherwise
+		diags[i] = diags[i].WithNext(adviceForNewType(c.stack.StackRef, oldID, d.LogicalID, old.PhysicalID), otherwise)
 	}
 	return diags
 }
@@ -57,8 +57,7 @@ func (c *comparison) warnOfNewTypes() (diags diag.Diagnostics) {
 		}
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the new type of " + change.LogicalID + " replaces it with an empty resource",
-			Next: adviceForNewType(c.stack.StackRef, oldID, change.LogicalID, old.PhysicalID),
-		})
+		}.WithNext(adviceForNewType(c.stack.StackRef, oldID, change.LogicalID, old.PhysicalID)))
 	}
 	return diags
 }
@@ -84,27 +83,27 @@ func (c *comparison) underOtherType(id string) (oldID string, _ *state.Resource)
 	return "", nil
 }
 
-// adviceForOrphan is for a name that one of the stack's own orphans has. It returns "" for any other.
-func (p *Stack) adviceForOrphan(n newName, physicalID string) string {
+// adviceForOrphan is for a name that one of the stack's own orphans has. It is empty for any other.
+func (p *Stack) adviceForOrphan(n newName, physicalID string) diag.Text {
 	if p.current == nil || n.change.Action != diff.ActionCreate {
-		return ""
+		return diag.Text{}
 	}
 	for _, o := range p.current.Orphans {
 		if o.Resource.PhysicalID == physicalID && resourcetype.Canonical(o.Resource.ResourceType) == resourcetype.Canonical(n.change.Type) {
-			return "A rollback has left it as " + o.LogicalID + ". To use it, run " +
-				tasks.ImportCommand(p.ref(), tasks.Finding{LogicalID: n.change.LogicalID, PhysicalID: physicalID}) + ". To get a new one, give it another name."
+			return diag.Say("A rollback has left it as ", o.LogicalID, ". To use it, run ",
+				tasks.ImportCommand(p.ref(), tasks.Finding{LogicalID: n.change.LogicalID, PhysicalID: physicalID}), ". To get a new one, give it another name.")
 		}
 	}
-	return ""
+	return diag.Text{}
 }
 
-// adviceForRestored is for a store that gets the name of an existing one, as after a restore from a backup. It returns "" for any other change.
-func (p *Stack) adviceForRestored(n newName, physicalID string) string {
+// adviceForRestored is for a store that gets the name of an existing one, as after a restore from a backup. It is empty for any other change.
+func (p *Stack) adviceForRestored(n newName, physicalID string) diag.Text {
 	if n.change.Action != diff.ActionReplace || !planrisk.IsStore(n.change.Type) || strings.HasSuffix(physicalID, scheduledForDeletion) {
-		return ""
+		return diag.Text{}
 	}
 	id := n.change.LogicalID
-	return "If you have restored your data to " + n.text + ", run " + addrs.RemoveCommand(p.ref(), id) + " and " +
-		tasks.ImportCommand(p.ref(), tasks.Finding{LogicalID: id, PhysicalID: physicalID}) +
-		", and deploy again. The old resource stays in AWS. To get a new one instead, give it another name."
+	return diag.Say("If you have restored your data to ", n.text, ", run ", addrs.RemoveCommand(p.ref(), id), " and ",
+		tasks.ImportCommand(p.ref(), tasks.Finding{LogicalID: id, PhysicalID: physicalID}),
+		", and deploy again. The old resource stays in AWS. To get a new one instead, give it another name.")
 }

@@ -162,8 +162,7 @@ func WarnOfExtraItems(stack addrs.StackRef, id string, imported *state.Resource)
 			Severity: diag.Warning, Code: codeExtraItems, LogicalID: id, Path: "Properties." + path,
 			Summary: "AWS has items in " + path + " that the template does not list there",
 			Detail:  "they count as drift, unless another resource of your stacks manages them",
-			Next:    "After the import, " + tasks.DriftCommand(stack) + " shows them. Add those that you need to the app.",
-		})
+		}.WithNext("After the import, ", tasks.DriftCommand(stack), " shows them. Add those that you need to the app."))
 	}
 	return diags
 }
@@ -197,8 +196,7 @@ func (c *comparison) warnOfExtraItems() (diags diag.Diagnostics) {
 				Severity: diag.Warning, Code: "update_removes_extra_items", LogicalID: id, Path: "Properties." + path,
 				Summary: "the update may remove items from " + path + " that only AWS has",
 				Detail:  "the import found them, and the update writes the template's list",
-				Next:    "Add those that you need to the app first. Once the resource is imported, " + tasks.DriftCommand(c.stack.StackRef) + " shows them.",
-			})
+			}.WithNext("Add those that you need to the app first. Once the resource is imported, ", tasks.DriftCommand(c.stack.StackRef), " shows them."))
 		}
 	}
 	return diags

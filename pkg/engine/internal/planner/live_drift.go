@@ -396,7 +396,7 @@ func (d *deployment) warnOfAcceptedValues() (diags diag.Diagnostics) {
 		for _, name := range u.seen.Subject.AwayFromTemplate(u.plan.View.Changes[u.change].Reverted) {
 			if !slices.Contains(u.write.Changed, name) {
 				diags = append(diags, u.warning("the revert gives "+name+" its accepted value, which is not the template's", "",
-					"To get another value, set it in AWS and run `slipway drift --accept`.")...)
+					"To get another value, set it in AWS and run ", diag.Slipway("drift").Flags("--accept"), ".")...)
 			}
 		}
 	}

@@ -357,11 +357,11 @@ func overwrittenIn(c diff.Change) (paths []string) {
 	return collections.SortUnique(paths)
 }
 
-func (u *liveUpdate) warning(summary, detail, next string) diag.Diagnostics {
+func (u *liveUpdate) warning(summary, detail string, next ...any) diag.Diagnostics {
 	c := u.plan.View.Changes[u.change]
 	return inAccount(u.stack, diag.Diagnostics{{
-		Severity: diag.Warning, Stack: u.plan.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: summary, Detail: detail, Next: next,
-	}})
+		Severity: diag.Warning, Stack: u.plan.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: summary, Detail: detail,
+	}}.WithNext(next...))
 }
 
 // warnOfOverwritten names the values that an update overwrites, because the summary of a plan has no properties.

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -47,10 +46,10 @@ func (d *deployment) adviseOnStack(s request.Stack, p *Stack) {
 		switch loss := &p.View.Losses[i]; loss.Kind {
 		case plan.LossCopy:
 			loss.ConstructPath = s.DisplayName
-			loss.Instead = "slipway migrate " + addrs.InCommand(withConsumers(d.req, s.StackRef)...)
+			loss.SetInstead(diag.Slipway("migrate").On(withConsumers(d.req, s.StackRef)...))
 		case plan.LossNewStack:
 			loss.ConstructPath = s.DisplayName
-			loss.Instead = "slipway refactor --write --additional-stack-name " + p.View.Predecessor
+			loss.SetInstead(diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", p.View.Predecessor))
 		}
 	}
 }

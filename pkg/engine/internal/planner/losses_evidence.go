@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
@@ -41,7 +42,7 @@ type lossFinder struct {
 	// plans are all plans that are known, with those of nested stacks.
 	plans []*Stack
 	// renames returns the command that keeps each removed resource which seems to have been renamed. It may be nil.
-	renames func() map[placedResource]string
+	renames func() map[placedResource]*diag.Command
 }
 
 // mark sets the losses of a plan, none of which is allowed yet.
@@ -72,7 +73,7 @@ func (f lossFinder) evidence(p *Stack, c diff.Change) planrisk.Evidence {
 		if f.renames != nil {
 			e.Instead = f.renames()[placedResource{p.View.Account, p.View.Region, p.resourceOf(c).String()}]
 		}
-		e.Succeeded = e.Instead != "" || p.switchedFrom[c.LogicalID] || f.createsSuccessor(p, c)
+		e.Succeeded = e.Instead != nil || p.switchedFrom[c.LogicalID] || f.createsSuccessor(p, c)
 	}
 	return e
 }

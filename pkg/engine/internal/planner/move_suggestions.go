@@ -54,13 +54,13 @@ func mainOf(c moves.Construct, list []suggestion) suggestion {
 }
 
 // probableRenames returns the command that keeps each removed resource which seems to have been renamed or moved.
-func (d *deployment) probableRenames() map[placedResource]string {
-	commands := map[placedResource]string{}
+func (d *deployment) probableRenames() map[placedResource]*diag.Command {
+	commands := map[placedResource]*diag.Command{}
 	list, constructs := d.suggestions()
 	for _, c := range constructs {
 		for _, i := range c.Members {
 			from := list[i].from
-			commands[placedResource{from.Account, from.Region, from.String()}] = mainOf(c, list).command(c, d.req.App)
+			commands[placedResource{from.Account, from.Region, from.String()}] = new(mainOf(c, list).command(c, d.req.App))
 		}
 	}
 	return commands
@@ -76,8 +76,7 @@ func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
 	if more := len(constructs) - maxSuggestions; more > 0 {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, Code: "probable_rename", Summary: fmt.Sprintf("%d more resources or constructs look like others under another logical ID", more),
-			Next: "If they are meant to be the same resources, run `slipway refactor --write` first, or keep their logical IDs.",
-		})
+		}.WithNext("If they are meant to be the same resources, run ", diag.Slipway("refactor").Flags("--write"), " first, or keep their logical IDs."))
 	}
 	return diags
 }
@@ -170,11 +169,12 @@ func (s suggestion) stacksToSelect(app []addrs.StackRef) (here []addrs.StackRef)
 }
 
 // command returns the command that records the move of a construct. The suggestion is that of its most important resource.
-func (s suggestion) command(c moves.Construct, app []addrs.StackRef) string {
+func (s suggestion) command(c moves.Construct, app []addrs.StackRef) diag.Command {
+	refactor := diag.Slipway("refactor").Flags("--write")
 	if s.evidence == appmoves.Likely { // A refactor records such a pair only if it is named.
-		return "slipway refactor --write --move " + texts.JoinNonEmpty(" ", c.Flag(), addrs.InCommand(s.stacksToSelect(app)...))
+		return refactor.Option("--move", c.Flag()).On(s.stacksToSelect(app)...)
 	}
-	return "slipway refactor --write"
+	return refactor
 }
 
 // warning returns the warning for a construct. The suggestion is that of its most important resource.
@@ -184,7 +184,7 @@ func (s suggestion) warning(c moves.Construct, app []addrs.StackRef) diag.Diagno
 	if from == to { // A message shows this logical ID as the target's path, so the source needs other words.
 		from = "the resource with the same logical ID"
 	}
-	command := "`" + s.command(c, app) + "`"
+	command := s.command(c, app)
 	d := diag.Diagnostic{Severity: diag.Warning, Stack: s.to.Stack, LogicalID: to}
 	if s.withinStack() {
 		both := "both are " + s.to.Type
@@ -194,17 +194,17 @@ func (s suggestion) warning(c moves.Construct, app []addrs.StackRef) diag.Diagno
 		d.Code = "probable_rename"
 		d.Summary = to + " looks like " + from + " under another logical ID"
 		d.Detail = both + "; " + to + " is created and " + from + " " + fateOf(s.from.Entry)
-		d.Next = "If it is meant to be the same resource, run " + command + " first, or keep the logical ID " + from + "."
+		d = d.WithNext("If it is meant to be the same resource, run ", command, " first, or keep the logical ID ", from, ".")
 	} else {
 		d.Summary = to + " looks like " + from + " of stack " + s.from.Stack
 		d.Detail = "a deploy creates the one and deletes the other"
-		d.Next = "If it has moved, run " + command + " first: that keeps the resource."
+		d = d.WithNext("If it has moved, run ", command, " first: that keeps the resource.")
 	}
 	if len(c.Members) > 1 {
 		d.Summary = c.To.String() + " looks like " + c.From.String() + " under another path"
 		d.Detail = to + " is created and " + from + " " + fateOf(s.from.Entry) +
 			"; the deploy also recreates at least " + texts.Plural(len(c.Members)-1, "other resource")
-		d.Next = "If it has moved, run " + command + " first: that keeps its resources."
+		d = d.WithNext("If it has moved, run ", command, " first: that keeps its resources.")
 	}
 	return d
 }

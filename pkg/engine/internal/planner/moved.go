@@ -108,11 +108,11 @@ func (c *planning) checkMoves() diag.Diagnostics {
 				switch {
 				case sharesName(from.removed[i], arrival):
 					d.Detail = "it would be created before the deployed one is deleted, and both have the same name"
-					d.Next = "Move it with `slipway refactor --write` first, or give it another name."
+					d = d.WithNext("Move it with ", diag.Slipway("refactor").Flags("--write"), " first, or give it another name.")
 				case from.removed[i].stateful && !c.req.Options.ForceStatefulRecreation:
 					d.Code = codes.DataLoss
 					d.Detail = "it would be recreated without the data of the deployed one"
-					d.Next = "Move it with `slipway refactor --write` first, or pass --force-stateful-recreation if that is meant."
+					d = d.WithNext("Move it with ", diag.Slipway("refactor").Flags("--write"), " first, or pass --force-stateful-recreation if that is meant.")
 				default:
 					continue
 				}

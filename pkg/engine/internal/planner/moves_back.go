@@ -49,21 +49,20 @@ func (s *olderSearch) describe(ctx context.Context, back []moveBack) (diags diag
 			return nil, err
 		}
 	}
-	advice := "first move back with `" + s.command(way) + "`." + way.fromFile()
-	forStateless := "To keep them, " + advice
+	advice := diag.Say("first move back with ", s.command(way), ".", way.fromFile())
+	forStateless := diag.Say("To keep them, ", advice)
 	if len(moved[true]) > 0 {
-		forStateless = "The command that moves the stateful resources back keeps these too."
+		forStateless = diag.Say("The command that moves the stateful resources back keeps these too.")
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, Summary: "the app is older than a move: " + texts.FirstFew(moved[true], maxNamedMoves),
 			Detail: "the deploy would create an empty resource at the old address, and the app would lose the one with the data",
-			Next:   "To deploy this commit, " + advice + " If the resource is meant to be a new one, give it another logical ID.",
-		})
+		}.WithNext("To deploy this commit, ", advice, " If the resource is meant to be a new one, give it another logical ID."))
 	}
 	if len(moved[false]) > 0 {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, Summary: "the app is older than a move of stateless resources: " + texts.FirstFew(moved[false], maxNamedMoves),
-			Detail: "the deploy recreates them at their old addresses, so their IDs and URLs may change", Next: forStateless,
-		})
+			Detail: "the deploy recreates them at their old addresses, so their IDs and URLs may change",
+		}.WithNext(forStateless))
 	}
 	return diags, nil
 }
@@ -109,7 +108,7 @@ func (s *olderSearch) addToWay(ctx context.Context, way *wayBack, place addrs.St
 		return nil
 	}
 	for _, m := range back { // Only the address of a single resource can have an account and a region.
-		way.flags = append(way.flags, texts.ForShell(m.Source().String()+"/"+m.From.LogicalID+"="+m.Target().String()+"/"+m.To.LogicalID))
+		way.flags = append(way.flags, m.Source().String()+"/"+m.From.LogicalID+"="+m.Target().String()+"/"+m.To.LogicalID)
 	}
 	return nil
 }
@@ -137,14 +136,11 @@ func (s *olderSearch) inventory(ctx context.Context, place addrs.StackRef, stack
 
 // command returns the refactor that takes the way back. It selects stacks if the deployment does, because a refactor of the whole app would
 // also move the resources of its other Stages.
-func (s *olderSearch) command(way wayBack) string {
-	words := []string{"slipway refactor"}
-	for _, flag := range way.flags {
-		words = append(words, "--move", flag)
-	}
+func (s *olderSearch) command(way wayBack) diag.Command {
+	refactor := diag.Slipway("refactor").Option("--move", way.flags...)
 	selected := s.req.Stacks[:deployedCount(s.req.Stacks)]
 	if len(selected) >= len(s.inApp) {
-		return strings.Join(words, " ")
+		return refactor
 	}
 	var stacks []addrs.StackRef
 	for _, stack := range s.appStacks() {
@@ -153,7 +149,7 @@ func (s *olderSearch) command(way wayBack) string {
 		}
 	}
 	slices.SortFunc(stacks, stackgroup.Compare)
-	return texts.JoinNonEmpty(" ", append(words, addrs.InCommand(stacks...))...)
+	return refactor.On(stacks...)
 }
 
 // fromFile returns a space and the sentence about the file of moves, or "".

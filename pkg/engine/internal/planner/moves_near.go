@@ -162,8 +162,7 @@ func (d *deployment) describeMiss(group missedResources) diag.Diagnostic {
 	found := diag.Diagnostic{
 		Severity: diag.Warning, Stack: m.Dropped.Stack, LogicalID: m.Dropped.LogicalID, Origin: construct.NewOrigin(m.Dropped.Path, ""),
 		Summary: "the deploy drops " + texts.FirstFew(names, maxNamedMoves) + ", because the entry " + m.Entry.String() + " does not apply",
-		Next:    "If the resource should move, correct the entry in " + moves.FileName + ", or run `slipway refactor --write`.",
-	}
+	}.WithNext("If the resource should move, correct the entry in ", moves.FileName, ", or run ", diag.Slipway("refactor").Flags("--write"), ".")
 	if group.stateless {
 		found.Summary = "the deploy recreates " + texts.FirstFew(names, maxNamedMoves) + ", because the entry " + m.Entry.String() + " does not apply"
 	}
@@ -182,7 +181,7 @@ func (d *deployment) describeMiss(group missedResources) diag.Diagnostic {
 		found.Detail = "the entry names stack " + m.Stack + ", which is not in the app"
 	case moves.OtherType:
 		found.Detail = "a move can't change the type from " + m.Dropped.Type + " to " + m.Created.Type
-		found.Next = d.adviseImport(m)
+		found = found.WithNext(d.adviseImport(m))
 	}
 	if m.Refuses() && !group.stateless && !d.req.Options.ForceStatefulRecreation {
 		found.Severity = diag.Error
@@ -193,7 +192,7 @@ func (d *deployment) describeMiss(group missedResources) diag.Diagnostic {
 }
 
 // adviseImport says how a resource gets another type without being recreated.
-func (d *deployment) adviseImport(m moves.NearMiss) string {
+func (d *deployment) adviseImport(m moves.NearMiss) diag.Text {
 	id := "ID"
 	for _, p := range withNested(d.plans) {
 		if p.View.Stack != m.Dropped.Stack || p.View.Account != m.Dropped.In.Account || p.View.Region != m.Dropped.In.Region {
@@ -205,8 +204,8 @@ func (d *deployment) adviseImport(m moves.NearMiss) string {
 	}
 	from := addrs.StackRef{Account: m.Dropped.In.Account, Region: m.Dropped.In.Region, Name: m.Dropped.Stack}
 	to := addrs.StackRef{Account: m.Created.In.Account, Region: m.Created.In.Region, Name: m.Created.Stack}
-	return "If both types can manage the resource, as those of Table and TableV2 can, release it with " + addrs.RemoveCommand(from, m.Dropped.LogicalID) +
-		". Then run " + tasks.ImportCommand(to, tasks.Finding{LogicalID: m.Created.LogicalID, PhysicalID: id}) + "."
+	return diag.Say("If both types can manage the resource, as those of Table and TableV2 can, release it with ", addrs.RemoveCommand(from, m.Dropped.LogicalID),
+		". Then run ", tasks.ImportCommand(to, tasks.Finding{LogicalID: m.Created.LogicalID, PhysicalID: id}), ".")
 }
 
 // predecessor is a deployed stack whose place a new one seems to take.
@@ -263,9 +262,8 @@ func (d *deployment) warnOfPredecessors() (diags diag.Diagnostics) {
 			Severity: diag.Warning, Stack: found.of.View.Stack,
 			Summary: "the new stack starts with empty resources, while stack " + found.Name + " has stateful ones",
 			Detail:  "the entry " + found.Entry.String() + " applies only to the stacks that it names",
-			Next: "To move the resources, add this line to " + moves.FileName + ": " + found.Fix.Line() +
-				". Or run `slipway refactor --write --additional-stack-name " + found.Name + "`.",
-		}
+		}.WithNext("To move the resources, add this line to ", moves.FileName, ": ", found.Fix.Line(),
+			". Or run ", diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", found.Name), ".")
 		if found.unread != nil {
 			warning.Summary = "it is not known whether the new stack takes the place of stack " + found.Name
 			warning.Detail = found.unread.Error()

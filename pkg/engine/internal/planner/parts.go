@@ -37,8 +37,7 @@ func (c *comparison) warnOfReleased() (diags diag.Diagnostics) {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the handler of " + change.LogicalID + " gets a Delete, which may affect " + left,
 				Detail: "that resource was moved or released without this custom resource",
-				Next:   "To send no Delete, release it with " + addrs.RemoveCommand(c.stack.StackRef, change.LogicalID) + ".",
-			})
+			}.WithNext("To send no Delete, release it with ", addrs.RemoveCommand(c.stack.StackRef, change.LogicalID), "."))
 		}
 	}
 	return diags

@@ -28,7 +28,6 @@ func (c *comparison) concealPlaintext(ctx context.Context) error {
 		Severity: diag.Warning, Code: "secret_not_erased",
 		Summary: "the state has a secret in clear text, in " + texts.FirstFew(names, 5),
 		Detail:  "a deploy or a scrub redacts it, but earlier versions of the state and old runs keep it",
-		Next:    "Change the secret afterwards. `slipway gc --runs` deletes old runs.",
-	}})
+	}}.WithNext("Change the secret afterwards. ", diag.Slipway("gc").Flags("--runs"), " deletes old runs."))
 	return nil
 }

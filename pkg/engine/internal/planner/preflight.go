@@ -153,15 +153,18 @@ func (s *preflight) checkNames(ctx context.Context, p *Stack) diag.Diagnostics {
 		default:
 			advice := p.adviceForRestored(n, id)
 			if old, found := leaving()[id]; found && cmp.Or(old.OldType, old.Type) != n.change.Type {
-				advice = adviceForNewType(p.ref(), old.LogicalID, n.change.LogicalID, id) + " To get a new, empty one, give it another name."
+				advice = diag.Say(adviceForNewType(p.ref(), old.LogicalID, n.change.LogicalID, id), " To get a new, empty one, give it another name.")
 			}
-			advice = cmp.Or(p.adviceForOrphan(n, id), advice)
+			if ofOrphan := p.adviceForOrphan(n, id); ofOrphan.Plain != "" {
+				advice = ofOrphan
+			}
 
-			if advice == "" && n.mayImport(id) && p.notImported[n.change.LogicalID] == "" {
+			if advice.Plain != "" {
+				d = d.WithNext(advice)
+			} else if n.mayImport(id) && p.notImported[n.change.LogicalID] == "" {
 				d = n.taken(id, n.otherOwner(ctx, id))
 				d.Origin = p.file.Display.Origins[d.LogicalID]
 			}
-			d.Next = cmp.Or(advice, d.Next)
 		}
 		diags = append(diags, d)
 	}

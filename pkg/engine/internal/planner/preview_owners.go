@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -53,8 +52,7 @@ func (c *comparison) checkPreview(ctx context.Context) (diags diag.Diagnostics, 
 		id := touched[key].LogicalID
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Summary: key + " is no longer the resource that the preview has created",
-			Next: "Run " + addrs.RemoveCommand(c.stack.StackRef, id) + ", and put the preview's name into the resource's name.",
-		})
+		}.WithNext("Run ", addrs.RemoveCommand(c.stack.StackRef, id), ", and put the preview's name into the resource's name."))
 	}
 	return diags, err
 }
@@ -219,7 +217,8 @@ func (planner Planner) blamePreviews(ctx context.Context, req request.Request, d
 			if g.Preview && g.Name != req.Options.Group.Name && d.Severity == diag.Error && d.Code != codes.StackInPreview &&
 				slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return e.Name != d.Stack && planner.causes(ctx, e.StackRef, d) }) {
 				data := stackgroup.ReadGroupData(ctx, planner.States, g).Sentence()
-				diags[i].Next = texts.JoinNonEmpty(" ", "Preview "+g.Name+" is in the way, and `slipway destroy --group "+g.Name+"` removes it.", data, d.Next)
+				inTheWay := diag.Say("Preview ", g.Name, " is in the way, and ", diag.Slipway("destroy").Option("--group", g.Name), " removes it.")
+				diags[i] = d.WithNext(diag.Join(" ", inTheWay, diag.Say(data), d.NextText()))
 			}
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -138,14 +137,14 @@ func (c *planning) checkProtectionOfEmptied() diag.Diagnostics {
 		return nil
 	}
 	data := stackgroup.DataOf(c.working.Persisted).Sentence()
-	return c.refuseProtected(data + " Keep a resource in the stack, or run `slipway destroy " + addrs.InCommand(c.stack.StackRef) + " --remove-protection`.")
+	return c.refuseProtected(data, " Keep a resource in the stack, or run ", diag.Slipway("destroy").On(c.stack.StackRef).Flags("--remove-protection"), ".")
 }
 
-func (c *planning) refuseProtected(next string) diag.Diagnostics {
+func (c *planning) refuseProtected(next ...any) diag.Diagnostics {
 	if c.req.Options.RemoveProtection || c.working.Group.Preview || !c.working.Protected(c.stack.TerminationProtection) {
 		return nil
 	}
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " is protected against termination", Next: next}}
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " is protected against termination"}}.WithNext(next...)
 }
 
 // checkJournal refuses a run whose close could not read the rollback journal, to append to it or to delete it. A diff does neither.

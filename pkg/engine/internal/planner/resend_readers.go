@@ -114,8 +114,7 @@ func staleReaderWarnings(users []resolver.ExportUser, sources map[string][]recre
 			Severity: diag.Warning, Stack: r.plan.View.Stack, LogicalID: r.logicalID,
 			Summary: "stack " + strings.Join(collections.SortUnique(stacks[r]), " and ") + " refers to " + r.logicalID + ", and is not written again after its recreation",
 			Detail:  "if the reference keeps its value, a deploy sees no change there, although AWS may drop the link with the old resource",
-			Next:    "Run `slipway drift` on that stack afterwards, and recreate what no longer works with --recreate.",
-		})
+		}.WithNext("Run ", diag.Slipway("drift"), " on that stack afterwards, and recreate what no longer works with --recreate."))
 	}
 	return warnings
 }

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -108,7 +107,7 @@ func (c *comparison) checkUndeclared(id string, r *state.Resource, live map[stri
 		return declared || live[name] == nil || secrets.HasMask(r.ObservedProperties[name])
 	})
 	if len(names) > 0 {
-		c.differs(id, "%s keeps its changed %s, which the version does not declare; `slipway drift` shows the change afterwards", r.PhysicalID, strings.Join(names, ", "))
+		c.differs(id, "%s keeps its changed %s, which the version does not declare; %s shows the change afterwards", r.PhysicalID, strings.Join(names, ", "), diag.Slipway("drift"))
 	}
 }
 
@@ -223,7 +222,7 @@ func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapsho
 	stateful := planrisk.IsStateful(change.Type) && !restore.MayStartEmpty(change.Type)
 	switch {
 	case stateful && version == nil:
-		c.differs(id, "it is created empty, because the version has no record of its resources; `slipway import` can bring a retained one back")
+		c.differs(id, "it is created empty, because the version has no record of its resources; %s can bring a retained one back", diag.Slipway("import"))
 	case version == nil && (diff.Retained(change.DeletionPolicy) || change.UpdateReplacePolicy == "Retain"):
 		c.differs(id, "it is created again, although the resource of that version may have been retained")
 	case version == nil:
@@ -237,6 +236,6 @@ func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapsho
 // differs notes a difference between the result of a revert and its version.
 func (c *comparison) differs(logicalID, format string, args ...any) {
 	c.differences = append(c.differences, diag.Diagnostic{
-		Severity: diag.Warning, Code: codes.RevertDiffers, LogicalID: logicalID, Summary: restore.SummaryDiffers, Detail: fmt.Sprintf(format, args...),
-	})
+		Severity: diag.Warning, Code: codes.RevertDiffers, LogicalID: logicalID, Summary: restore.SummaryDiffers,
+	}.WithDetail(diag.Sayf(format, args...)))
 }

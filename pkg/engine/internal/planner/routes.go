@@ -70,8 +70,7 @@ func (d *deployment) checkRecreateTargets() diag.Diagnostics {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: id, Summary: "there is no " + id + " to recreate",
 				Detail: "no selected stack has a resource with this logical ID in its template and in its state",
-				Next:   "`slipway state show STACK` lists the logical IDs.",
-			})
+			}.WithNext(diag.Slipway("state show", "STACK"), " lists the logical IDs."))
 		}
 	}
 	return diags

@@ -216,9 +216,9 @@ func (d *decision) refuseRival(h holding) bool {
 		case other.arrives() && len(rivals) == 1 && d.has(other.SlotHolder) && !other.Inline && other.LogicalID > id:
 			continue // the other one gets the error
 		default:
-			next := "Merge the two into one resource, or give one of them another name or target."
+			next := diag.Say("Merge the two into one resource, or give one of them another name or target.")
 			if !d.has(other.SlotHolder) && !other.arrives() {
-				next += " If the resource has moved, deploy both stacks with one command, or run `slipway refactor --write` first."
+				next = diag.Say(next, " If the resource has moved, deploy both stacks with one command, or run ", diag.Slipway("refactor").Flags("--write"), " first.")
 			}
 			d.refuse(h, id+" would overwrite "+d.name(other), detail+", and a slot has only one owner", next)
 		}
@@ -251,28 +251,29 @@ func (d *decision) refuseSecret(h holding) bool {
 	return false
 }
 
-func refactorOrSplit(old, h holding, account string) string {
+func refactorOrSplit(old, h holding, account string) diag.Text {
 	stack := func(of holding) addrs.StackRef {
 		return addrs.Outermost(addrs.StackRef{Account: account, Region: of.Region, Name: of.Stack})
 	}
-	return "If they are the same, run `slipway refactor --write --move " + old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID +
-		" " + addrs.InCommand(stack(old), stack(h)) + "` first. If not, add the new resource in one deploy and remove the old one in the next."
+	move := old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID
+	refactor := diag.Slipway("refactor").Flags("--write").Option("--move", move).On(stack(old), stack(h))
+	return diag.Say("If they are the same, run ", refactor, " first. If not, add the new resource in one deploy and remove the old one in the next.")
 }
 
 func inTwoDeploys(old, id string) string {
 	return "Take the slot away from " + old + " in one deploy, and give it to " + id + " in the next. The slot is empty in between."
 }
 
-func (d *decision) refuse(h holding, summary, detail, next string) {
+func (d *decision) refuse(h holding, summary, detail string, next ...any) {
 	d.Diags = append(d.Diags, diag.Diagnostic{
-		Severity: diag.Error, Code: "slot_conflict", Stack: d.ref.Name, LogicalID: h.LogicalID, Summary: summary, Detail: detail, Next: next,
-	})
+		Severity: diag.Error, Code: "slot_conflict", Stack: d.ref.Name, LogicalID: h.LogicalID, Summary: summary, Detail: detail,
+	}.WithNext(next...))
 }
 
-func (d *decision) warn(code, id, summary, detail, next string) {
+func (d *decision) warn(code, id, summary, detail string, next ...any) {
 	d.Diags = append(d.Diags, diag.Diagnostic{
-		Severity: diag.Warning, Code: code, Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next,
-	})
+		Severity: diag.Warning, Code: code, Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail,
+	}.WithNext(next...))
 }
 
 // successor returns the resource that holds a slot after this stack has given it up. When all owners leave, each deletes the slot.
@@ -359,9 +360,9 @@ func (d *decision) refuseLastingPolicy(h, next holding, sole bool) bool {
 		return false
 	}
 
-	advice := "First deploy " + h.LogicalID + " with the same policy document as " + d.name(next) + ". Then repeat this command."
+	advice := diag.Say("First deploy ", h.LogicalID, " with the same policy document as ", d.name(next), ". Then repeat this command.")
 	if destroys && sole {
-		advice += " If you no longer have its template, run " + d.revertCommand(next) + " and " + addrs.RemoveCommand(d.ref, h.LogicalID) + " instead of that deploy."
+		advice = diag.Say(advice, " If you no longer have its template, run ", d.revertCommand(next), " and ", addrs.RemoveCommand(d.ref, h.LogicalID), " instead of that deploy.")
 	}
 	d.refuse(h, "the policy of "+h.LogicalID+" might stay in force",
 		"the "+h.slot.String()+" would not be deleted, because "+d.name(next)+" holds it too, with another policy", advice)
@@ -382,7 +383,7 @@ func (d *decision) restore(h, next holding) {
 	case !d.canRewrite(next):
 		d.warn(codes.NotInForce, h.LogicalID, "the policy of "+h.LogicalID+" may stay in force",
 			"the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
-			"Run "+d.revertCommand(next)+" afterwards to restore the policy of "+next.LogicalID+".")
+			"Run ", d.revertCommand(next), " afterwards to restore the policy of ", next.LogicalID, ".")
 	case !slices.Contains(next.Resource.UnsettledProperties, document):
 		d.Edits = append(d.Edits, SlotEdit{LogicalID: next.LogicalID, Rewrite: document})
 	}

@@ -62,8 +62,8 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 		if at.Err != nil {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: "stack_not_searched", Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
-				Detail: "its state can't be read", Next: "Run `slipway state show " + addrs.InCommand(at.StackRef) + "` to see why.",
-			})
+				Detail: "its state can't be read",
+			}.WithNext("Run ", diag.Slipway("state show").On(at.StackRef), " to see why."))
 		}
 		found = append(found, at.Value...)
 	}
@@ -150,8 +150,7 @@ func hiddenSlotConflicts(planned []*stackSlots) (diags diag.Diagnostics) {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Stack: s.ref.Name, LogicalID: h.LogicalID, Summary: "deleting " + s.name(old) + " might also delete " + h.LogicalID,
 					Detail: "it is the " + old.slot.String() + ", and the target of " + h.LogicalID + " is not known before the deploy",
-					Next:   refactorOrSplit(old, h, s.ref.Account),
-				})
+				}.WithNext(refactorOrSplit(old, h, s.ref.Account)))
 			}
 		}
 	}

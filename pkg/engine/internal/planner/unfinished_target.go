@@ -176,8 +176,7 @@ func (c *planning) checkRollbackTarget() (diags diag.Diagnostics) {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Summary: "the rollback would return to a version that has never been stable",
 			Detail: "the resource was unfinished or failing before the oldest deploy that can be rolled back",
-			Next:   "Run `slipway deploy " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + "` with the version of the app that you want.",
-		})
+		}.WithNext("Run ", diag.Slipway("deploy").On(addrs.Outermost(c.stack.StackRef)), " with the version of the app that you want."))
 	}
 	return diags
 }
@@ -193,8 +192,7 @@ func (c *planning) checkDeletedData() (diags diag.Diagnostics) {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: gone.LogicalID, Summary: "the rollback would return to a version whose data has been deleted",
 			Detail: "the deploy had made all its changes, and its cleanup has deleted " + gone.LogicalID,
-			Next:   "Run `slipway deploy " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + "` with the version of the app that you want.",
-		})
+		}.WithNext("Run ", diag.Slipway("deploy").On(addrs.Outermost(c.stack.StackRef)), " with the version of the app that you want."))
 	}
 	return diags
 }

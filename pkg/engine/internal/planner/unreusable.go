@@ -33,8 +33,7 @@ func (c *comparison) warnOfUnreusable(ctx context.Context) (diags diag.Diagnosti
 			Severity: diag.Warning, LogicalID: old.LogicalID,
 			Summary: "the deploy creates another resource, and does not switch back to " + old.Resource.PhysicalID,
 			Detail:  "the state does not keep its secret " + plan.Unrestorable(old.Resource) + ", so the plan can't compare it with the template",
-			Next:    "To switch back to it, run `slipway rollback " + addrs.InCommand(addrs.Outermost(c.stack.StackRef)) + "` instead.",
-		})
+		}.WithNext("To switch back to it, run ", diag.Slipway("rollback").On(addrs.Outermost(c.stack.StackRef)), " instead."))
 	}
 	return diags, nil
 }

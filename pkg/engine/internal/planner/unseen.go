@@ -159,8 +159,7 @@ func (c *comparison) warnOfUnseen(decision stability.Decision, held map[string][
 		case !slices.ContainsFunc(held[id], c.plan.stability.WorthWaiting):
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: codes.NotStable, LogicalID: id, Summary: id + " has not been seen stable since an earlier deploy", Detail: r.why,
-				Next: "To wait for it, run " + FullWaitCommand(c.stack.StackRef) + ".",
-			})
+			}.WithNext("To wait for it, run ", FullWaitCommand(c.stack.StackRef), "."))
 		}
 	}
 	return warnings
@@ -171,8 +170,7 @@ func FailingWarning(stack addrs.StackRef, logicalID string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.NotInForce, Stack: stack.Name, LogicalID: logicalID,
 		Summary: logicalID + " has been failing since an earlier deploy", Detail: whyFailing(logicalID),
-		Next: "Correct the app, or return to its previous version, and run " + FullWaitCommand(stack) + ".",
-	}
+	}.WithNext("Correct the app, or return to its previous version, and run ", FullWaitCommand(stack), ".")
 }
 
 func whyFailing(logicalID string) string {
@@ -189,5 +187,5 @@ func FullWaitCommand(stack addrs.StackRef, others ...string) string {
 			stacks = append(stacks, addrs.StackRef{Name: name})
 		}
 	}
-	return "`slipway deploy " + addrs.InCommand(stacks...) + " --full-wait`"
+	return diag.Slipway("deploy").On(stacks...).Flags("--full-wait").String()
 }

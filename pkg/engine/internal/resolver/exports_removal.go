@@ -104,7 +104,7 @@ func (g ExportGuard) guardWeakReaders(ctx context.Context, req request.Request, 
 		}
 		if !req.Options.IgnoreWeakReaders || !isDestroy(req) {
 			d.Severity = diag.Error
-			d.Next += " To destroy " + s.Name + " nevertheless, run `slipway destroy " + addrs.InCommand(s.StackRef) + " --exclusively`."
+			d = d.WithNext(d.Next, " To destroy ", s.Name, " nevertheless, run ", diag.Slipway("destroy").On(s.StackRef).Flags("--exclusively"), ".")
 		}
 		diags = append(diags, d)
 	}

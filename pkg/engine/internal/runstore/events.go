@@ -63,6 +63,7 @@ func (w EventWriter) Progress(ctx context.Context, runID string, in OperationInp
 	ev := OperationEvent(runID, in, op, runlog.OpProgress)
 	ev.ID += fmt.Sprintf("-%05d-%s", op.Reports, Digest(op.Waiting)[:8])
 	ev.Message = op.Waiting
+	ev.Advised = op.Advised
 	w.Write(ctx, ev)
 }
 
@@ -80,10 +81,10 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		LogicalID: op.LogicalID, ResourceType: op.Type, Action: string(ReportedAction(op, in.Operation.Action)),
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
 		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
-		SecretHandler: secretHandler(in, op),
+		SecretHandler: secretHandler(in, op), Advised: op.Advised.In(op.Reason),
 	}
 	if t == runlog.OpRetry && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation {
-		ev.Message = in.InUseAdvice
+		ev.Message, ev.Advised = in.InUseAdvice, in.InUseAdvised
 	}
 	if op.Status == runlog.OpFailed {
 		ev.Requests = op.Requests
@@ -148,6 +149,6 @@ func WaitEvent(h runlog.Header, why runlog.Waiting) runlog.Event {
 	}
 	ev := RunEvent(h, 0, kind)
 	ev.ID = runlog.EventID(h.Decision, subject+Digest(why.Reason)[:8], kind, 0)
-	ev.Message = why.Reason
+	ev.Message, ev.Advised = why.Reason, why.Advised
 	return ev
 }

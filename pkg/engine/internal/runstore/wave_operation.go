@@ -152,6 +152,8 @@ type OperationInput struct {
 	WaitedEarlier bool `json:"waitedEarlier,omitempty"`
 	// InUseAdvice is the message of the event that announces a retry, if the attempt finds the resource in use.
 	InUseAdvice string `json:"inUseAdvice,omitempty"`
+	// InUseAdvised has the commands of InUseAdvice.
+	InUseAdvised diag.Advised `json:"inUseAdvised,omitempty"`
 	// Root and Command are copied from the run, for the events.
 	Root    string         `json:"root,omitempty"`
 	Command runlog.Command `json:"command,omitempty"`

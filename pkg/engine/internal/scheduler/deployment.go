@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -360,9 +361,10 @@ func (t *DeploymentTurn) endOf(op runlog.Op, child runlog.Header) (runlog.Op, ru
 	switch child.Result {
 	case runlog.ResultFailed:
 		op.Status = runlog.OpFailed
-		op.Error = &runlog.OpError{Kind: provider.KindFailed, Code: "StackFailed", Message: failureText(child.Failure)}
+		why := failureText(child.Failure)
+		op.Error = &runlog.OpError{Kind: provider.KindFailed, Code: "StackFailed", Message: why.Plain, Advised: why.Advised}
 	case runlog.ResultPartial:
-		op.Reason = failureText(child.Failure)
+		op.SetReason(failureText(child.Failure))
 	}
 	return op, runlog.Event{
 		ID:   runlog.EventID(t.Number, op.OpID, runlog.StackFinished, 0),
@@ -378,9 +380,9 @@ func (t *DeploymentTurn) endOf(op runlog.Op, child runlog.Header) (runlog.Op, ru
 // (https://docs.aws.amazon.com/step-functions/latest/apireference/API_DescribeExecution.html).
 const startGrace = time.Minute
 
-func failureText(f *runlog.Failure) string {
+func failureText(f *runlog.Failure) diag.Text {
 	if f == nil {
-		return ""
+		return diag.Text{}
 	}
-	return f.Summary
+	return f.Advised.Of(f.Summary)
 }

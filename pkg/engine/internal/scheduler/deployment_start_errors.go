@@ -18,14 +18,13 @@ func NotStartedDiagnostic(h runlog.Header, why *runlog.OpError) diag.Diagnostic 
 		Severity: diag.Error, Code: "start_failed", Stack: h.Stack.Name,
 		Summary: "the run of stack " + h.Stack.Name + " could not be started; nothing of it was touched",
 		Detail:  "its execution was requested several times, and never started",
-		Next:    "Look at the execution of the deployment, run `slipway doctor`, then deploy again.",
-	}
+	}.WithNext("Look at the execution of the deployment, run ", diag.Slipway("doctor"), ", then deploy again.")
 	if why == nil || why.Code != NotStarted {
 		return d
 	}
 	d.Detail = "Step Functions returned an error: " + why.Message
 	if known := startErrorOf(why); known != nil {
-		d.Next = known.next
+		d = d.WithNext(known.next)
 	}
 	return d
 }
@@ -37,20 +36,21 @@ type startError struct {
 	// starts is how many starts are attempted before the run fails: many for a temporary error, and one if a retry can't help. The state
 	// machine also retries each of these starts several times.
 	starts int
-	next   string
+	next   diag.Text
 }
 
-const denied = "The role of the state machine has to allow states:StartExecution on that state machine, and no boundary or organization policy may deny it: `slipway bootstrap` restores the role. Then deploy again."
+var denied = diag.Say("The role of the state machine has to allow states:StartExecution on that state machine, and no boundary or organization policy may deny it: ",
+	diag.Slipway("bootstrap"), " restores the role. Then deploy again.")
 
 var startErrors = []startError{
 	{"AccessDenied", 3, denied},
 	{"States.Permissions", 3, denied},
-	{"States.TaskFailed", maxStrikes, "The role of the state machine has to trust states.amazonaws.com: `slipway bootstrap` restores it. Then deploy again."},
-	{"ExecutionLimitExceeded", 3 * maxStrikes, "The account has reached its quota of open executions. Deploy again when others have ended, or request a higher quota."},
-	{"Throttling", 3 * maxStrikes, "The account starts more executions than its quota allows: deploy again a little later."},
-	{"ExecutionAlreadyExists", 1, "It has ended before it did anything: look at that execution in Step Functions, then deploy again."},
-	{"StateMachineDeleting", 1, "The control plane is being removed. Install it again with `slipway bootstrap`."},
-	{"StateMachineDoesNotExist", 1, "The control plane has been removed. Install it again with `slipway bootstrap`."},
+	{"States.TaskFailed", maxStrikes, diag.Say("The role of the state machine has to trust states.amazonaws.com: ", diag.Slipway("bootstrap"), " restores it. Then deploy again.")},
+	{"ExecutionLimitExceeded", 3 * maxStrikes, diag.Say("The account has reached its quota of open executions. Deploy again when others have ended, or request a higher quota.")},
+	{"Throttling", 3 * maxStrikes, diag.Say("The account starts more executions than its quota allows: deploy again a little later.")},
+	{"ExecutionAlreadyExists", 1, diag.Say("It has ended before it did anything: look at that execution in Step Functions, then deploy again.")},
+	{"StateMachineDeleting", 1, diag.Say("The control plane is being removed. Install it again with ", diag.Slipway("bootstrap"), ".")},
+	{"StateMachineDoesNotExist", 1, diag.Say("The control plane has been removed. Install it again with ", diag.Slipway("bootstrap"), ".")},
 }
 
 // startErrorOf returns the entry of startErrors that matches a recorded error, or nil.

@@ -186,6 +186,5 @@ func conflictWarning(stack addrs.StackRef, id string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "state_conflict", Stack: stack.Name, LogicalID: id,
 		Summary: "the state of " + id + " was changed by another tool during the run",
-		Next:    "Compare the resource with its state: `slipway state show " + addrs.InCommand(stack) + "`.",
-	}
+	}.WithNext("Compare the resource with its state: ", diag.Slipway("state show").On(stack), ".")
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -27,8 +28,9 @@ func (s *StackTurn) prepareForInUse(ctx context.Context, in *runstore.OperationI
 		if planned.Role().Old {
 			name = r.PhysicalID
 		}
-		in.InUseAdvice = "If the delete can't succeed, cancel the run and run " + addrs.RemoveCommand(s.Header.Stack, name) +
-			", which leaves the resource in AWS."
+		advice := diag.Say("If the delete can't succeed, cancel the run and run ", addrs.RemoveCommand(s.Header.Stack, name),
+			", which leaves the resource in AWS.")
+		in.InUseAdvice, in.InUseAdvised = advice.Plain, advice.Advised
 	}
 
 	in.WaitedEarlier = s.working.DeleteIsExhausted(planned.LogicalID, r)

@@ -71,9 +71,10 @@ func (s *StackTurn) leaveLinksOfOtherStacks(ctx context.Context, planned plan.Op
 			in.SharedLinks = append(in.SharedLinks, l.Key)
 			if !planner.DeclaresLink(owner.Region, owner.Resource, l) {
 				at := addrs.StackRef{Account: own.Account, Region: owner.Region, Name: owner.Stack}
+				next := diag.Say("Run ", tasks.DriftCommand(at, "--revert"), " to restore that policy.")
 				in.Unrestored = in.Unrestored.And(&provider.NotInForce{
 					Reason: "the failed deploy may have overwritten the policy of " + owner.LogicalID + " of stack " + owner.Stack,
-					Next:   "Run " + tasks.DriftCommand(at, "--revert") + " to restore that policy.",
+					Next:   next.Plain, Advised: next.Advised,
 				})
 			}
 		}

@@ -38,9 +38,8 @@ func (pl *Places) WarnClearText(result diff.Result, rec *state.Record) (diags di
 				Severity: diag.Warning, Code: "secret_in_state", LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."),
 				Summary: "the state has the value of NoEcho parameter " + m.Secrets[i] + " in clear text",
 				Detail:  "the value was stored before it was treated as a secret, and this deploy does not update the resource",
-				Next: "Run `slipway scrub " + addrs.InCommand(addrs.Outermost(pl.Stack.StackRef)) + "` with the same parameters. " +
-					"Then change the secret, because earlier versions of the state still have it.",
-			})
+			}.WithNext("Run ", diag.Slipway("scrub").On(addrs.Outermost(pl.Stack.StackRef)), " with the same parameters. ",
+				"Then change the secret, because earlier versions of the state still have it."))
 		}
 	}
 	return diags

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -17,8 +17,10 @@ import (
 // message can only be redacted if each of those secrets is sealed, or if the request has it again.
 
 // withheldFromHandler replaces the message of a handler that can't be redacted.
-const withheldFromHandler = "the handler's message is withheld, because it may quote a secret that this run does not have; " +
-	"`slipway diagnose` shows the handler's log"
+func withheldFromHandler() diag.Text {
+	return diag.Say("the handler's message is withheld, because it may quote a secret that this run does not have; ",
+		diag.Slipway("diagnose"), " shows the handler's log")
+}
 
 // frameworkLog matches the line with which the CDK's Provider framework names the log group of the user's handler.
 var frameworkLog = lazy.Regexp(`(?m)^Logs: /aws/lambda/[\w-]+`)
@@ -31,7 +33,8 @@ func (m redactingProvider) handlerFailure(ctx context.Context, req provider.Requ
 
 	quiet := *failure
 	quiet.DeniedInLog = quiet.DeniedInLog || provider.MayPass(failure) // The retry of a denial depends on the message.
-	quiet.Message = texts.JoinNonEmpty("\n", withheldFromHandler, frameworkLog().FindString(failure.Message))
+	message := diag.Join("\n", withheldFromHandler(), diag.Say(frameworkLog().FindString(failure.Message)))
+	quiet.Message, quiet.Advised = message.Plain, message.Advised
 	return &quiet
 }
 

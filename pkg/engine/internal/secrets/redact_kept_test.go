@@ -106,7 +106,7 @@ func (d declinesDeletes) Delete(context.Context, provider.Request) (provider.Pro
 func TestAFailedDeleteDoesNotQuoteARotatedSecret(t *testing.T) {
 	for _, c := range []struct{ typeName, code, want string }{
 		{"AWS::Athena::WorkGroup", "Rejected", "*** is in use"},
-		{"Custom::User", provider.CodeHandlerFailed, withheldFromHandler},
+		{"Custom::User", provider.CodeHandlerFailed, withheldFromHandler().Plain},
 	} {
 		t.Run(c.typeName, func(t *testing.T) {
 			before, err := json.Marshal(&state.Resource{PhysicalID: "db", ResourceType: c.typeName, Properties: object{"P": reference}})

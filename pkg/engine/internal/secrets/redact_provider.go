@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -170,7 +171,7 @@ func (m redactingProvider) failure(err error) error {
 	}
 	var perr *provider.Error
 	if !errors.As(err, &perr) {
-		return &provider.Error{Kind: provider.KindFailed, Message: m.message(err.Error())}
+		perr = &provider.Error{Kind: provider.KindFailed, Message: err.Error()}
 	}
 	masked := *perr
 	masked.Message = m.message(perr.Message)
@@ -178,5 +179,6 @@ func (m redactingProvider) failure(err error) error {
 	if masked.Message == "" && perr.Err != nil {
 		masked.Message = m.message(perr.Err.Error())
 	}
+	masked.Advised = diag.AdvisedBy(err).In(masked.Message)
 	return &masked
 }

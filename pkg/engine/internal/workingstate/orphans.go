@@ -73,7 +73,7 @@ type OrphanAdoption struct {
 // keep adds the warning that an orphan stays an orphan, unless an earlier deploy has reported that.
 func (a *OrphanAdoption) keep(o state.Orphan, why string) {
 	if !slices.Contains(a.reported, reportID(o)) {
-		a.Diags = append(a.Diags, orphanWarning(a.stack, o, why+"; after this deploy, only `slipway state show "+addrs.InCommand(a.stack)+"` names it"))
+		a.Diags = append(a.Diags, orphanWarning(a.stack, o, why, "; after this deploy, only ", diag.Slipway("state show").On(a.stack), " names it"))
 	}
 }
 
@@ -191,12 +191,11 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 	return a, nil
 }
 
-func orphanWarning(stack addrs.StackRef, o state.Orphan, why string) diag.Diagnostic {
+func orphanWarning(stack addrs.StackRef, o state.Orphan, why ...any) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.OrphanRetained, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
-		Detail:  why, Next: "If you don't need it, delete it by hand and release it with " + addrs.RemoveCommand(stack, o.Resource.PhysicalID) + ".",
-	}
+	}.WithDetail(why...).WithNext("If you don't need it, delete it by hand and release it with ", addrs.RemoveCommand(stack, o.Resource.PhysicalID), ".")
 }
 
 // ApplyOrphanDecisions applies a plan's decisions about orphans. It must be called before any result is applied, and is idempotent.
