@@ -66,7 +66,7 @@ func (s *Streams) checkFinding(f tasks.CheckFinding) {
 		s.Text("  AWS:     %s", value(f.Actual))
 	}
 	if f.Next != "" {
-		s.Text("  next: %s", s.hint(f.Next, nil))
+		s.Text("  next: %s", s.hint(f.Next, f.Advised))
 	}
 }
 

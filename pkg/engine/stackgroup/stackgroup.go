@@ -141,6 +141,7 @@ func NothingInCommon(group string, ref addrs.StackRef, data Data) diag.Diagnosti
 		Severity: diag.Error, Code: "prune_refused",
 		Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
 		Detail:  "it may belong to another app or variant, which needs a group of its own",
-	}.WithNext(data.Sentence(), " If you have renamed it, keep its resources with ", diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", stack), ". ",
+	}.WithNext(data.Sentence(), " If you have renamed it, keep its resources with ",
+		diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", stack), ". ",
 		"If you need nothing that is left in it, run ", diag.Slipway("destroy").On(ref).Flags("--from-state"), ".")
 }

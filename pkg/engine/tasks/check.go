@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -27,8 +28,8 @@ func NewCheckedStack(stack addrs.StackRef) CheckedStack {
 }
 
 // MigrateCommand returns the command that migrates a checked stack.
-func MigrateCommand(s CheckedStack) string {
-	return "`slipway migrate " + addrs.InCommand(addrs.StackRef{Account: s.ref.Account, Region: s.ref.Region, Name: s.Stack}) + "`"
+func MigrateCommand(s CheckedStack) diag.Command {
+	return diag.Slipway("migrate").On(addrs.StackRef{Account: s.ref.Account, Region: s.ref.Region, Name: s.Stack})
 }
 
 // Compared counts the Ref values, outputs and properties that `migrate --check` compared with those of the CloudFormation stack.
@@ -64,6 +65,8 @@ type CheckFinding struct {
 	Path    string `json:"path,omitempty"`
 	Summary string `json:"summary,omitempty"`
 	Next    string `json:"next,omitempty"`
+	// Advised has the commands that Next advises.
+	Advised diag.Advised `json:"advised,omitempty"`
 	// Slipway is the value that Slipway computes.
 	Slipway any `json:"slipway,omitempty"`
 	// Actual is the value that CloudFormation or the live resource has.

@@ -14,8 +14,9 @@ import (
 func TestTheErrorsOfADirectRunNeedTheRightToReadValues(t *testing.T) {
 	ctx := t.Context()
 	log := &memory.RunLog{}
-	failure := &runlog.Failure{Summary: "creating Db failed", Detail: "hunter2 is invalid"}
-	failed := &runlog.OpError{Message: failure.Detail}
+	detail := diag.Say("hunter2 is invalid; run ", diag.Slipway("state rm", "web", "hunter2"))
+	failure := &runlog.Failure{Summary: "creating Db failed", Detail: detail.Plain, Advised: detail.Advised}
+	failed := &runlog.OpError{Message: detail.Plain, Advised: detail.Advised}
 	h := runlog.Header{
 		RunID: "r1", Root: "r1", Kind: runlog.KindStack, Stack: addrs.StackRef{Name: "web"}, Status: runlog.StatusOpen, Result: runlog.ResultFailed,
 		Failure: failure, Diagnostics: diag.Diagnostics{{Severity: diag.Error, Detail: failure.Detail}},
@@ -23,10 +24,13 @@ func TestTheErrorsOfADirectRunNeedTheRightToReadValues(t *testing.T) {
 	if _, err := log.CreateRun(ctx, h); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := log.PutOp(ctx, "r1", h.Status, runlog.Op{OpID: "Db", LogicalID: "Orders", Error: failed, Former: []byte(`"a property"`)}); err != nil {
+	op := runlog.Op{OpID: "Db", LogicalID: "Orders", Error: failed, Former: []byte(`"a property"`)}
+	op.SetReason(detail)
+	if _, err := log.PutOp(ctx, "r1", h.Status, op); err != nil {
 		t.Fatal(err)
 	}
-	if err := log.Append(ctx, runlog.Event{ID: "1", RunID: "r1", LogicalID: "Orders", Message: failure.Detail, Error: failed, Failure: failure}); err != nil {
+	event := runlog.Event{ID: "1", RunID: "r1", LogicalID: "Orders", Message: detail.Plain, Advised: detail.Advised, Error: failed, Failure: failure}
+	if err := log.Append(ctx, event); err != nil {
 		t.Fatal(err)
 	}
 	for _, rights := range []Rights{{}, {Names: true}, {Names: true, Values: true}} {

@@ -96,7 +96,8 @@ func (x *checkRun) otherAccounts(ctx context.Context, policy admission.Policy, s
 // otherAccountAdvice tells the user how to check a role in another account, for when the caller's credentials are not enough to check it.
 func otherAccountAdvice(role string) diag.Text {
 	_, name, _ := strings.Cut(role, ":role/")
-	return diag.Say("If slipway onboard created the role, run ", diag.Slipway("onboard").Flags("--dry-run").Option("--role-name", name), " with credentials of account ", accountOf(role), ".")
+	return diag.Say("If slipway onboard created the role, run ", diag.Slipway("onboard").Flags("--dry-run").Option("--role-name", name),
+		" with credentials of account ", accountOf(role), ".")
 }
 
 func whyNotAssumed(err error) string {

@@ -128,7 +128,7 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 // it.
 func (x *checkRun) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
 	var exist, missing []string
-	next := ""
+	var next diag.Text
 	for _, t := range targets {
 		var absent *asset.MissingTargetError
 		switch err := checker.CheckTarget(ctx, t); {

@@ -217,7 +217,8 @@ func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	case ok:
 		x.addCheck(name, finding.OK, good, "")
 	default:
-		x.addCheck(name, finding.Warning, bad, diag.Slipway("bootstrap").Flags("--direct", "--assets=false"), " lists the missing settings, and asks before it adds them.")
+		x.addCheck(name, finding.Warning, bad, diag.Slipway("bootstrap").Flags("--direct", "--assets=false"),
+			" lists the missing settings, and asks before it adds them.")
 	}
 }
 
@@ -226,7 +227,8 @@ func (x *checkRun) controlPlane(d descriptor.Descriptor, err error) bool {
 	const name = "control plane"
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
-		x.addCheck(name, finding.Warning, "there is none named "+x.Plane+" in this account and region", "Install it with ", diag.Slipway("bootstrap"), ", or deploy with --direct.")
+		x.addCheck(name, finding.Warning, "there is none named "+x.Plane+" in this account and region",
+			"Install it with ", diag.Slipway("bootstrap"), ", or deploy with --direct.")
 		return false
 	case awscall.Denied(err):
 		x.addCheck(name, finding.Warning, "your credentials may not look for one named "+x.Plane+" (ssm:GetParameter)",

@@ -45,7 +45,8 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 		next := problem.NextText()
 		if problem.Severity == diag.Error {
 			verdict = finding.Failed
-			next = diag.Say("The control plane refuses every deploy. Get the file with ", diag.Slipway("policy show"), ", correct it, and store it with ", diag.Slipway("policy put", "FILE"), ".")
+			next = diag.Say("The control plane refuses every deploy. Get the file with ", diag.Slipway("policy show"), ", correct it, and store it with ",
+				diag.Slipway("policy put", "FILE"), ".")
 		}
 		x.addCheck(admissionPolicy, verdict, problem.Summary+": "+problem.Detail, next)
 	}
@@ -64,8 +65,10 @@ func (x *checkRun) policyWriter(role string, g iampolicy.Grants) {
 			"aws:ResourceAccount": {x.account}, "aws:PrincipalAccount": {x.account}, "aws:SecureTransport": {"true"},
 		}})
 		if err == nil && reach == iampolicy.Allowed {
-			x.addCheck(executionRole, finding.Warning, role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
-				"Deny the role changes to the state bucket. ", diag.Slipway("bootstrap"), " and ", diag.Slipway("onboard").Option("--trust", x.account), " do that for their roles.")
+			x.addCheck(executionRole, finding.Warning,
+				role+" is allowed "+action+" on "+object+", so a stack that is deployed under it can change the admission policy",
+				"Deny the role changes to the state bucket. ", diag.Slipway("bootstrap"), " and ", diag.Slipway("onboard").Option("--trust", x.account),
+				" do that for their roles.")
 			return
 		}
 	}

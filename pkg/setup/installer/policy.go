@@ -31,7 +31,8 @@ func (in *Installation) checkStoredPolicies(ctx context.Context, objects objects
 	case awscall.Code(err) == "AccessDenied":
 		in.host.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "admission_policy_unchecked", Summary: "the stored policies were not checked", Detail: "s3:GetObject was denied for " + where,
-		}}.WithNext("Run ", diag.Slipway("bootstrap").Flags("--dry-run"), " with that permission. A policy with an error makes the control plane refuse every deploy."))
+		}}.WithNext("Run ", diag.Slipway("bootstrap").Flags("--dry-run"),
+			" with that permission. A policy with an error makes the control plane refuse every deploy."))
 		return nil
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", where, err)
@@ -45,7 +46,8 @@ func (in *Installation) checkStoredPolicies(ctx context.Context, objects objects
 	}
 	return append(problems, diag.Diagnostic{
 		Severity: diag.Error, Code: "invalid_admission_policy", Summary: "nothing was changed, because the control plane would refuse every deploy with this policy",
-	}.WithNext("Get ", where, " with ", diag.Slipway("policy show"), ", correct it, store it with ", diag.Slipway("policy put", "FILE"), ", and repeat this command. ",
+	}.WithNext("Get ", where, " with ", diag.Slipway("policy show"), ", correct it, store it with ",
+		diag.Slipway("policy put", "FILE"), ", and repeat this command. ",
 		"Before an upgrade, store it with the command line of the installed release."))
 }
 

@@ -110,7 +110,8 @@ func previewsWarning(ctx context.Context, index stackgroup.Index, machine string
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "previews_left", Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
-	}}.WithNext("Destroy them first with ", diag.Slipway("destroy").Option("--preview", "NAME"), ", or later with ", diag.Slipway("gc").Flags("--previews", "--delete", "--direct"), ". ",
+	}}.WithNext("Destroy them first with ", diag.Slipway("destroy").Option("--preview", "NAME"), ", or later with ",
+		diag.Slipway("gc").Flags("--previews", "--delete", "--direct"), ". ",
 		"That deletes all their data. ", strings.Join(data, " "))
 }
 

@@ -40,7 +40,7 @@ func (in *Installation) checkDowngrade() error {
 	}
 	d.Severity = diag.Warning
 	d.Summary = "this downgrades the control plane from " + have + " to " + want
-	d.Next = ""
+	d = d.WithNext()
 	in.host.Diagnostics(diag.Diagnostics{d})
 	return nil
 }

@@ -118,7 +118,8 @@ func (f Function) Difference() string {
 
 // Repair says what to do about a function that differs. A deploy does not update a function whose properties are unchanged.
 func (f Function) Repair() diag.Text {
-	return diag.Say("Find out in CloudTrail who has changed the function or its archive. Then run ", diag.Slipway("bootstrap"), ", which uploads the archive again, and ",
+	return diag.Say("Find out in CloudTrail who has changed the function or its archive. Then run ",
+		diag.Slipway("bootstrap"), ", which uploads the archive again, and ",
 		"`aws lambda update-function-code --function-name ", f.Name, " --s3-bucket ", f.Bucket, " --s3-key ", f.Key, "`.")
 }
 

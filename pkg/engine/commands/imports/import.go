@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -142,15 +141,15 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *draft.Stack) er
 				return err
 			} else if f.PhysicalID != recorded.PhysicalID {
 				refused = append(refused, d.Refusal("resource_exists", id, id+" is "+recorded.PhysicalID+" already",
-					"Remove that resource from the stack with `slipway orphan "+addrs.InCommand(root.StackRef)+" "+planner.ResourceAddress(d.Name, id)+
-						"`, which leaves it in AWS. Then import the other one.")...)
+					"Remove that resource from the stack with ", diag.Slipway("orphan").On(root.StackRef).With(planner.ResourceAddress(d.Name, id)),
+					", which leaves it in AWS. Then import the other one.")...)
 			}
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(im.in.Resources)) {
 		if !im.used[key] {
 			refused = append(refused, root.Refusal("resource_not_found", key, "the template has no resource "+key,
-				"Name each resource once, by its logical ID or construct path: `slipway diff` lists those that are not deployed.")...)
+				"Name each resource once, by its logical ID or construct path: ", diag.Slipway("diff"), " lists those that are not deployed.")...)
 		}
 	}
 	return refused.Err()

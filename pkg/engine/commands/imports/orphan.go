@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -42,7 +41,7 @@ func Orphan(ctx context.Context, s *task.Session) error {
 	for _, name := range slices.Sorted(maps.Keys(o.matched)) {
 		if !o.matched[name] {
 			refused = append(refused, root.Refusal("resource_not_found", name, "the state has no resource "+name,
-				"`slipway state show "+addrs.InCommand(root.StackRef)+"` lists the logical IDs.")...)
+				diag.Slipway("state show").On(root.StackRef), " lists the logical IDs.")...)
 		}
 	}
 	if len(refused) > 0 {

@@ -69,9 +69,11 @@ func (a *Adopter) Own(ctx context.Context, d *draft.Stack, id string, r *state.R
 	here := state.Ref{Stack: d.Name, Region: partition.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
-			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan STACK RESOURCE`."
+			next := diag.Say("Name another resource, move this one with ",
+				diag.Slipway("refactor").Flags("--write"), ", or remove it from that stack with ", diag.Slipway("orphan", "STACK", "RESOURCE"), ".")
 			if o.Unused {
-				next = "Release it with " + addrs.RemoveCommand(addrs.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID) + ", then import it."
+				next = diag.Say("Release it with ",
+					addrs.RemoveCommand(addrs.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID), ", then import it.")
 			}
 			if !o.Unused || o.Ref != here {
 				return d.Refusal("resource_owned", id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)
@@ -107,5 +109,5 @@ func (a *Adopter) refuseIfInCloudFormation(ctx context.Context, d *draft.Stack, 
 		return err
 	}
 	return d.Refusal("resource_owned", "", r.PhysicalID+" would have two owners: CloudFormation has it in stack "+stack,
-		"Take that stack over with `slipway migrate`, or remove the resource from it under the DeletionPolicy Retain.")
+		"Take that stack over with ", diag.Slipway("migrate"), ", or remove the resource from it under the DeletionPolicy Retain.")
 }

@@ -157,7 +157,7 @@ func (c *checker) checkSettings(st *task.Stack, old *cfn.Stack) {
 	}
 	if old.Role != "" {
 		c.add(tasks.FoundBehavior, nil, st.Refusal("setting_not_migrated", "", "Slipway does not deploy with the service role "+old.Role,
-			"`slipway rehearse` checks the permissions of the role that it uses."))
+			diag.Slipway("rehearse"), " checks the permissions of the role that it uses."))
 	}
 }
 

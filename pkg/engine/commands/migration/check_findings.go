@@ -27,7 +27,7 @@ func (c *checker) review(ctx context.Context, root *draft.Stack) {
 		if d.Template == nil {
 			c.add(tasks.FoundUnchecked, d, d.Refusal("secret_missing", "",
 				"stack "+d.Name+" can't be evaluated without the value of a NoEcho parameter or a custom resource",
-				"`slipway migrate --dry-run` takes --parameters."))
+				diag.Slipway("migrate").Flags("--dry-run"), " takes --parameters."))
 			continue
 		}
 		c.compareResources(d, attached)
@@ -92,7 +92,7 @@ func (c *checker) failed(d *draft.Stack, id string, err error) {
 		kind := tasks.FoundRefusal
 		if !c.migrating && (unsure || strings.Contains(problem.Detail, "AccessDenied")) {
 			kind = tasks.FoundUnchecked
-			problem.Next = ""
+			problem = problem.WithNext()
 		}
 		if id != "" {
 			problem.Stack = d.Name
@@ -111,6 +111,7 @@ func (c *checker) add(kind string, d *draft.Stack, problems diag.Diagnostics) {
 		}
 		c.seen[p.Key()] = true
 		f := tasks.CheckFinding{Kind: kind, Path: p.Path, Summary: texts.JoinNonEmpty(": ", p.Summary, p.Detail), Next: p.Next}
+		f.Advised = p.NextText().Advised
 		f.Resource = strings.TrimSuffix(planner.ResourceAddress(p.Stack, p.LogicalID), "/")
 		if d != nil && d.Wanted[p.LogicalID] != nil {
 			f.Type = d.Wanted[p.LogicalID].Type
@@ -130,7 +131,7 @@ func (c *checker) differs(d *draft.Stack, id string, f tasks.CheckFinding) {
 	if f.Slipway != nil || f.Actual != nil {
 		old := addrs.Outermost(d.StackRef)
 		old.Name = c.stacks[old.Name].Name
-		p.Next = "`slipway migrate --check " + addrs.InCommand(old) + "` shows both values."
+		p = p.WithNext(diag.Slipway("migrate").Flags("--check").On(old), " shows both values.")
 	}
 	c.record(f, p)
 }
@@ -169,9 +170,9 @@ func (c *checker) announce(stack addrs.StackRef) error {
 		switch kind := c.differences[p.Key()]; {
 		case kind == "" || c.Session.DryRun || len(c.blockers) > 0:
 		case kind == tasks.FoundProperty:
-			c.warnings[i].Next = "After the migration, `slipway drift " + addrs.InCommand(stack) + "` shows both values."
+			c.warnings[i] = c.warnings[i].WithNext("After the migration, ", diag.Slipway("drift").On(stack), " shows both values.")
 		default:
-			c.warnings[i].Next = ""
+			c.warnings[i] = c.warnings[i].WithNext()
 		}
 	}
 

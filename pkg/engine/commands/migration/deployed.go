@@ -178,7 +178,7 @@ func checkSteady(d *draft.Stack, old *cfn.Stack) error {
 	switch {
 	case d.Working.Persisted != nil:
 		return d.Refusal("stack_exists", "", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation",
-			stackgroup.DataOf(d.Working.Persisted).Sentence()+" Destroy it, or remove its state with "+addrs.RemoveCommand(d.StackRef)+".")
+			stackgroup.DataOf(d.Working.Persisted).Sentence(), " Destroy it, or remove its state with ", addrs.RemoveCommand(d.StackRef), ".")
 	case old == nil:
 		return d.Refusal("stack_not_found", "", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
 	case !old.Steady():

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -178,7 +179,7 @@ func (h *handover) step(ctx context.Context, name string, next exportStep) (bool
 
 func (h *handover) foreign(s *cfn.Stack) error {
 	return h.root.Refusal("cloudformation_stack_changed", "", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
-		"If it has the resources, remove Slipway's state with "+addrs.RemoveCommand(h.root.StackRef, "--force")+".")
+		"If it has the resources, remove Slipway's state with ", addrs.RemoveCommand(h.root.StackRef, "--force"), ".")
 }
 
 // finish updates the stack to the app's own template.
@@ -230,7 +231,7 @@ func (h *handover) abortExport(ctx context.Context, family []*task.Stack) error 
 	if h.mark.Decided {
 		if s, err := h.cfn.Stack(ctx, h.in.Name); err != nil || s != nil {
 			return cmp.Or(err, h.root.Refusal("too_late_to_abort", "", "CloudFormation has all resources already",
-				"Finish the export, without --abort. `slipway migrate` then returns the stack to Slipway.").Err())
+				"Finish the export, without --abort. ", diag.Slipway("migrate"), " then returns the stack to Slipway.").Err())
 		}
 	}
 	h.report(family, false, always(tasks.Aborted))

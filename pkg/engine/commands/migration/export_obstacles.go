@@ -46,7 +46,7 @@ func exportObstacles(root *draft.Stack, flags tasks.HandoverInput) diag.Diagnost
 			case resourcetype.IsStack(r.ResourceType) && d != root:
 				// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resource-import-nested-stacks.html
 				found = append(found, d.Refusal(codeNotExportable, id, "CloudFormation imports one level of nested stacks",
-					"Move its resources up with `slipway refactor --write`, and deploy that first.")...)
+					"Move its resources up with ", diag.Slipway("refactor").Flags("--write"), ", and deploy that first.")...)
 			default:
 				found = append(found, unimportable(d, id, r)...)
 			}
@@ -62,9 +62,9 @@ func entriesOf(d *draft.Stack) map[string]*state.Resource {
 }
 
 // releaseAdvice says how to export a stack without one of its resources, and without deleting that resource.
-func releaseAdvice(d *draft.Stack, id string) string {
-	return "Release it with `slipway orphan " + addrs.InCommand(addrs.Outermost(d.StackRef)) + " " + planner.ResourceAddress(d.Name, id) +
-		"`, which keeps it in AWS. Then remove it from the app, and export."
+func releaseAdvice(d *draft.Stack, id string) diag.Text {
+	orphan := diag.Slipway("orphan").On(addrs.Outermost(d.StackRef)).With(planner.ResourceAddress(d.Name, id))
+	return diag.Say("Release it with ", orphan, ", which keeps it in AWS. Then remove it from the app, and export.")
 }
 
 // unimportable judges whether CloudFormation can import a resource that is not a custom resource.
@@ -73,7 +73,7 @@ func unimportable(d *draft.Stack, id string, r *state.Resource) diag.Diagnostics
 	action := exportAction(r)
 	if action == "" || facts.NotImportable {
 		return d.Refusal(codeNotExportable, id, "CloudFormation can't import "+r.ResourceType,
-			releaseAdvice(d, id)+" To have CloudFormation manage it again, delete it just before the cdk deploy that adds it.")
+			releaseAdvice(d, id), " To have CloudFormation manage it again, delete it just before the cdk deploy that adds it.")
 	}
 	want := d.Wanted[id]
 	if action == tasks.Recreated || resourcetype.IsStack(r.ResourceType) {

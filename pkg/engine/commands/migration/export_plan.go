@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -123,7 +122,7 @@ func (h *handover) obstacles(root *draft.Stack) (refused diag.Diagnostics) {
 		for _, d := range root.Family() {
 			for _, id := range slices.Sorted(maps.Keys(d.Working.Record.Resources)) {
 				for _, problem := range destructiveCreate(d, id, d.Working.Record.Resources[id]) {
-					problem.Next = "Roll the export back with `slipway export " + addrs.InCommand(h.root.StackRef) + " --abort`. " + problem.Next
+					problem = problem.WithNext("Roll the export back with ", diag.Slipway("export").On(h.root.StackRef).Flags("--abort"), ". ", problem.Next)
 					refused = append(refused, problem)
 				}
 			}

@@ -72,7 +72,7 @@ func (h *handover) abortMigration(ctx context.Context, family []*task.Stack) err
 	}
 	if released {
 		return h.root.Refusal("too_late_to_abort", "", "CloudFormation has let go of the stack already",
-			"Finish the import, without --abort. `slipway export` then hands it back.")
+			"Finish the import, without --abort. ", diag.Slipway("export"), " then hands it back.")
 	}
 	for _, st := range family {
 		st.Remove = true

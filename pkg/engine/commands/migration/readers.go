@@ -47,7 +47,7 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 			return err
 		}
 		return h.root.Refusal(codes.ExportInUse, "", "CloudFormation's stack "+reader.Name+" reads an output of "+old.Name,
-			"Migrate "+reader.Name+" first, or both with `slipway migrate "+addrs.InCommand(reader, h.root.StackRef)+"`.")
+			"Migrate ", reader.Name, " first, or both with ", diag.Slipway("migrate").On(reader, h.root.StackRef), ".")
 	}
 	for some := range slices.Chunk(readers, concurrentListings) {
 		if err := parallel.Each(some, check); err != nil {

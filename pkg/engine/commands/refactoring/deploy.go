@@ -85,7 +85,7 @@ func (r *refactoring) requireIdle(ctx context.Context, st *task.Stack) error {
 	if r.ofDeploy && err != nil && diag.From(err)[0].Code == codes.RollbackPending {
 		pending := diag.From(err)
 		pending[0].Detail = "a move is pending, and a later rollback would look for the resources at their old addresses"
-		pending[0].Next = "Run `slipway rollback " + addrs.InCommand(addrs.Outermost(st.StackRef)) + "`, or first deploy a commit without the move."
+		pending[0] = pending[0].WithNext("Run ", diag.Slipway("rollback").On(addrs.Outermost(st.StackRef)), ", or first deploy a commit without the move.")
 		return pending
 	}
 	return err
@@ -100,7 +100,7 @@ func (m move) requireNoPostponed() error {
 		return nil
 	}
 	return st.Refusal(codes.DeletePostponed, m.from.id, "the resource can't leave its stack while the delete of "+strings.Join(waiting, ", ")+" waits for it",
-		"First deploy a commit without the move, with `slipway deploy "+addrs.InCommand(addrs.Outermost(st.StackRef))+" --full-wait`.")
+		"First deploy a commit without the move, with ", diag.Slipway("deploy").On(addrs.Outermost(st.StackRef)).Flags("--full-wait"), ".")
 }
 
 // carryAssets notes in each outermost stack whose assets it has gained. A control plane then does not judge their publishers again.

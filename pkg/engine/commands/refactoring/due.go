@@ -216,16 +216,16 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 		if known, err := s.isExcused(ctx, c.Link, c.stateful); err != nil || known || problem != nil {
 			return nil, err
 		}
-		release := func(r moves.Resource) string {
-			return addrs.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
+		release := func(r moves.Resource) diag.Text {
+			return diag.Say(addrs.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID))
 		}
 		commands := release(c.source)
 		if arrived {
-			commands = release(c.To) + " or " + commands
+			commands = diag.Say(release(c.To), " or ", commands)
 		}
 		return refusal(c.Link, "move_conflict", c.source.String()+" can't move to "+c.To.String()+", because the state has both",
 			"a deploy without the entry may have created the new resource, or another entry leads to it",
-			"Release the one that you don't need with "+commands+", which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
+			"Release the one that you don't need with ", commands, ", which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
 	}
 	if problem != nil {
 		return problem, nil
@@ -306,10 +306,11 @@ func (s *dueSearch) checkGroups(ctx context.Context, c candidate) (ours bool, pr
 	case c.Left == moves.ByStage && !inGroup:
 		return true, refusal(c.Link, "move_outside_app", moving+", because stack "+c.From.Stack+" is neither in the app nor in its group",
 			"such a stack may belong to another variant of the app",
-			"If you have renamed it, run `slipway refactor --write --additional-stack-name "+c.From.Stack+"`, which adds entries with the names of both stacks."), nil
+			"If you have renamed it, run ", diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", c.From.Stack),
+			", which adds entries with the names of both stacks."), nil
 	case source.Name != "" && into != "" && source.Name != into && (!s.selected[c.Source()] || !spec.Change):
 		return true, refusal(c.Link, "move_crosses_group", moving+", because their stacks are in the groups "+source.Name+" and "+into, "",
-			"Move it with "+tasks.MoveCommand(c.Link, c.source.String())+"."), nil
+			"Move it with ", tasks.MoveCommand(c.Link, c.source.String()), "."), nil
 	}
 	return true, nil, nil
 }
@@ -345,7 +346,8 @@ func (s *dueSearch) checkReused(ctx context.Context, candidates []candidate) err
 		case !arrived && (occupied[l] || s.filled[placed{l.Account, l.Region, l.Reused}]):
 			s.refuse(refusal(l, "move_skipped", l.Reused+" has not moved to "+l.To.String()+" yet, and the app has a new resource at its address",
 				"no commit with only the new address has been deployed here",
-				"Check out such a commit, and deploy it or run `slipway refactor` with it. If nothing has moved, remove the entry from "+moves.FileName+"."))
+				"Check out such a commit, and deploy it or run ", diag.Slipway("refactor"), " with it. If nothing has moved, remove the entry from ",
+				moves.FileName, "."))
 		case hasSource && !l.Expanded:
 			s.due.Reuses = append(s.due.Reuses, l)
 		}
@@ -419,9 +421,9 @@ func (s *dueSearch) history(ctx context.Context, stack addrs.StackRef) (moves.Hi
 	return h, nil
 }
 
-func refusal(l moves.Link, code, summary, detail, next string) diag.Diagnostics {
+func refusal(l moves.Link, code, summary, detail string, next ...any) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: code, Stack: l.To.Stack, LogicalID: l.To.LogicalID, Origin: construct.NewOrigin(l.To.Path, ""),
-		Summary: summary, Detail: detail, Next: next,
-	}}
+		Summary: summary, Detail: detail,
+	}}.WithNext(next...)
 }

@@ -89,8 +89,7 @@ func (r *refactoring) addNamed(given []tasks.Move, entries, optional []moves.Ent
 			refused = append(refused, diag.Diagnostic{
 				Severity: diag.Error, Code: "resource_not_found", Summary: "no resource moves from " + e.String(),
 				Detail: "no deployed resource at or below the source has the same relative path below the target in the app",
-				Next:   "Give each side as a stack, as STACK.ID, or as a construct path that `slipway diff` shows.",
-			})
+			}.WithNext("Give each side as a stack, as STACK.ID, or as a construct path that ", diag.Slipway("diff"), " shows."))
 		}
 	}
 	return given, refused.Err()
@@ -170,7 +169,7 @@ func (r *refactoring) check(from, to location) diag.Diagnostics {
 	switch {
 	case was == nil:
 		return from.stack.Refusal("resource_not_found", from.id, "the state has no resource "+from.id,
-			"`slipway state show "+addrs.InCommand(from.stack.StackRef)+"` lists the logical IDs.")
+			diag.Slipway("state show").On(from.stack.StackRef), " lists the logical IDs.")
 	case workingstate.IsNested(was):
 		return from.stack.Refusal("stack_is_nested", from.id, from.id+" is a nested stack",
 			"Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")

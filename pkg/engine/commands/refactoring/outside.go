@@ -131,18 +131,16 @@ func refuseOutsiders(names []string, matches map[string][]location, unwritable m
 			stacks = "the stacks " + strings.Join(set, ", ") + ", which are"
 		}
 
-		named := "--additional-stack-name " + strings.Join(set, " --additional-stack-name ")
-		take := "To take the resources from there, run `slipway refactor " + named + "`."
+		take := diag.Say("To take the resources from there, run ", diag.Slipway("refactor").Option("--additional-stack-name", set...), ".")
 		if slices.ContainsFunc(set, func(name string) bool { return unwritable[name] }) {
-			take = moves.FileName + " can't move resources between Stages. To take them from there, run `slipway refactor --write=false " + named +
-				"` in each environment just before you deploy it."
+			take = diag.Say(moves.FileName, " can't move resources between Stages. To take them from there, run ",
+				diag.Slipway("refactor").Flags("--write=false").Option("--additional-stack-name", set...), " in each environment just before you deploy it.")
 		}
 		refused = append(refused, diag.Diagnostic{
 			Severity: diag.Error, Code: "match_outside_app",
 			Summary: "a match for " + texts.FirstFew(resources, namedMatches) + " is deployed in " + stacks + " not in the app",
 			Detail:  "such a stack may have been renamed, or may belong to another variant of the app, such as production; nothing was changed",
-			Next:    take + " To leave them there, run `slipway refactor --ignore-stack " + strings.Join(names, " --ignore-stack ") + "`.",
-		})
+		}.WithNext(take, " To leave them there, run ", diag.Slipway("refactor").Option("--ignore-stack", names...), "."))
 	}
 	return refused
 }

@@ -144,8 +144,7 @@ func (w *entryWriter) withoutOtherBranches(ctx context.Context, list []move) (ke
 				Severity: diag.Warning, Code: "move_of_other_branch", Stack: s.To.Stack, Account: w.accountToShow(at),
 				Summary: "the move from " + s.Entry().String() + " is not recorded",
 				Detail:  "it reverts a move that was deployed here and is not in " + moves.FileName + ", such as that of another branch",
-				Next:    "If this commit reverts that move, run `slipway refactor --move " + s.Flag() + " " + addrs.InCommand(w.stacksInApp(at, s)...) + "`.",
-			})
+			}.WithNext("If this commit reverts that move, run ", diag.Slipway("refactor").Option("--move", s.Flag()).On(w.stacksInApp(at, s)...), "."))
 		}
 	}
 	return kept, nil

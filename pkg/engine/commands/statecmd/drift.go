@@ -165,8 +165,8 @@ func (c *driftCheck) missingCredentials(ctx context.Context, s request.Stack) (*
 }
 
 // diagnostic returns a diagnostic about a stack. It includes the account if the run has stacks in several accounts.
-func (c *driftCheck) diagnostic(st *task.Stack, code, id, summary, detail, next string) diag.Diagnostic {
-	d := diag.Diagnostic{Code: code, Stack: st.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next}
+func (c *driftCheck) diagnostic(st *task.Stack, code, id, summary, detail string, next ...any) diag.Diagnostic {
+	d := diag.Diagnostic{Code: code, Stack: st.Name, LogicalID: id, Summary: summary, Detail: detail}.WithNext(next...)
 	if slices.ContainsFunc(c.Request.Stacks, func(s request.Stack) bool { return s.Account != st.Account }) {
 		d.Account = st.Account
 	}
@@ -305,8 +305,8 @@ func (c *driftCheck) acceptOrRevert(st *task.Stack, seen *observer.Observation, 
 }
 
 // skip reports why a resource is left unchanged, and makes the run's result PARTIAL.
-func (c *driftCheck) skip(st *task.Stack, f tasks.Finding, summary, detail, next string) {
-	c.Partial(c.diagnostic(st, "drift_skipped", f.LogicalID, summary, detail, next))
+func (c *driftCheck) skip(st *task.Stack, f tasks.Finding, summary, detail string, next ...any) {
+	c.Partial(c.diagnostic(st, "drift_skipped", f.LogicalID, summary, detail, next...))
 	ev := findingEvent(runlog.OpSkip, f, "")
 	ev.Message = summary
 	st.Emit(ev)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/task"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -73,7 +74,7 @@ func prunable(ctx context.Context, s *task.Session, st *task.Stack, in tasks.Pru
 	}
 	if len(ids)+len(headers) == 0 {
 		return nil, st.Refusal("run_not_found", "", fmt.Sprintf("stack %q has no runs in %s", st.Name, st.Region),
-			"`slipway runs list` shows the runs; --region says where the stack was.")
+			diag.Slipway("runs list"), " shows the runs; --region says where the stack was.")
 	}
 	for _, h := range headers {
 		events, err := s.Planner.Runs.Events(ctx, h.RunID, "")

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -41,7 +40,7 @@ func Move(ctx context.Context, s *task.Session) error {
 	switch {
 	case len(unused) > 1:
 		return st.Refusal("ambiguous_resource", in.From, "several unused resources had the logical ID "+in.From,
-			"Name one by its physical ID, which `slipway diff` shows.")
+			"Name one by its physical ID, which ", diag.Slipway("diff"), " shows.")
 	case r == nil:
 		return requireResources(st, in.From)
 	case !logicalID().MatchString(in.To):
@@ -78,7 +77,7 @@ func requireResources(st *task.Stack, ids ...string) error {
 	for _, id := range ids {
 		if st.Working.Record.Resources[id] == nil {
 			unknown = append(unknown, st.Refusal("resource_not_found", id, fmt.Sprintf("the state has no resource %q", id),
-				"`slipway state browse "+addrs.InCommand(st.StackRef)+" resources` lists them.")...)
+				diag.Slipway("state browse").On(st.StackRef).With("resources"), " lists them.")...)
 		}
 	}
 	return unknown.Err()

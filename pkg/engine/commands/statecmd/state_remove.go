@@ -49,7 +49,7 @@ func (r *removal) stack(ctx context.Context, st *task.Stack) error {
 		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
 			parent := addrs.StackRef{Account: st.Account, Region: st.Region, Name: st.Name[:i]}
 			return st.Refusal("stack_is_nested", "", "stack "+st.Name+" is a resource of another one",
-				"Run "+addrs.RemoveCommand(parent, st.Name[i+1:])+", or pass --force.")
+				"Run ", addrs.RemoveCommand(parent, st.Name[i+1:]), ", or pass --force.")
 		}
 		if st.SidecarDamage != nil {
 			refusal := diag.From(st.SidecarDamage)
@@ -58,8 +58,8 @@ func (r *removal) stack(ctx context.Context, st *task.Stack) error {
 		}
 		if st.Damage != nil {
 			return st.Refusal("state_damaged", "", "the state is damaged, so its resources can't be shown",
-				"Repair it with `slipway state pull "+addrs.InCommand(st.StackRef)+"` and "+
-					"`slipway state push "+addrs.InCommand(st.StackRef)+" FILE`, or pass --force.")
+				"Repair it with ", diag.Slipway("state pull").On(st.StackRef), " and ",
+				diag.Slipway("state push").On(st.StackRef).With("FILE"), ", or pass --force.")
 		}
 		if st.Working.Protected(false) {
 			return st.Refusal("termination_protection", "", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")

@@ -67,7 +67,7 @@ func (r *restoration) load(ctx context.Context, id string) error {
 	}
 	refuse := func(why string) diag.Diagnostics {
 		return st.Refusal("state_version_unusable", "", fmt.Sprintf("version %q of the state %s", state.Printable(id), why),
-			"Choose a version that `slipway state versions "+addrs.InCommand(st.StackRef)+"` lists as earlier.")
+			"Choose a version that ", diag.Slipway("state versions").On(st.StackRef), " lists as earlier.")
 	}
 	i := slices.IndexFunc(history.States, func(v objectstore.Version) bool { return v.ID == id })
 	if i < 0 {
@@ -112,7 +112,7 @@ func (r *restoration) checkCurrent(ctx context.Context) error {
 			return err
 		}
 		return st.Refusal("exported_to_cloudformation", "", "stack "+st.Name+" was exported to CloudFormation, which may still manage its resources",
-			"Migrate it again with `slipway migrate "+addrs.InCommand(addrs.Outermost(st.StackRef))+"`. If CloudFormation no longer has the stack, pass --force.")
+			"Migrate it again with ", diag.Slipway("migrate").On(addrs.Outermost(st.StackRef)), ". If CloudFormation no longer has the stack, pass --force.")
 	case current.StackInstanceID != r.Record.StackInstanceID:
 		return st.Refusal("state_version_unusable", "",
 			"the version belongs to an earlier stack of the same name, which was destroyed or removed from the state",
@@ -140,14 +140,13 @@ func (r *restoration) checkNested(ctx context.Context) error {
 			unchanged = append(unchanged, inner.Name)
 		case restored && !r.Request.Options.Force:
 			return st.Refusal("state_version_unusable", id, "the version has the nested stack "+inner.Name+", which has no state",
-				"Restore that stack first: `slipway state versions "+addrs.InCommand(inner.StackRef)+"` lists its versions. "+
-					"If its resources are gone, pass --force.")
+				"Restore that stack first: ", diag.Slipway("state versions").On(inner.StackRef), " lists its versions. ",
+				"If its resources are gone, pass --force.")
 		case exists:
 			r.Note(diag.Diagnostic{
 				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name, LogicalID: id,
 				Summary: "the version does not have the nested stack " + inner.Name + ", whose state remains",
-				Next:    "If the app no longer has it, delete its resources and run " + addrs.RemoveCommand(inner.StackRef, "--force") + ".",
-			})
+			}.WithNext("If the app no longer has it, delete its resources and run ", addrs.RemoveCommand(inner.StackRef, "--force"), "."))
 		}
 	}
 	if len(unchanged) > 0 {
@@ -216,8 +215,8 @@ func (r *restoration) generation() state.Generation {
 			r.Note(diag.Diagnostic{
 				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name,
 				Summary: "no sidecar was found for this object version, so the parameters keep their last given values",
-				Detail:  "another tool wrote the version, or its sidecar has expired", Next: "Check the values with `slipway diff` before you deploy.",
-			})
+				Detail:  "another tool wrote the version, or its sidecar has expired",
+			}.WithNext("Check the values with ", diag.Slipway("diff"), " before you deploy."))
 		}
 	}
 	restored := *gen

@@ -75,8 +75,7 @@ func Scrub(ctx context.Context, s *task.Session) error {
 		s.Note(diag.Diagnostic{
 			Severity: diag.Warning, Code: "secret_not_erased",
 			Summary: "earlier versions of the state in the bucket, and old runs, still contain these secrets",
-			Next:    "Change the secrets. `slipway gc --runs` deletes old runs.",
-		})
+		}.WithNext("Change the secrets. ", diag.Slipway("gc").Flags("--runs"), " deletes old runs."))
 	}
 	late, err := scrubLateResponses(ctx, s)
 	if err != nil {

@@ -28,8 +28,7 @@ func scrubLateResponses(ctx context.Context, s *task.Session) ([]tasks.Edit, err
 	if _, denied := errors.AsType[*objectstore.DeniedError](err); denied {
 		s.Note(diag.Diagnostic{
 			Severity: diag.Warning, Code: "secret_not_erased", Summary: "the state bucket may keep late responses of custom resources", Detail: err.Error(),
-			Next: "Run `slipway scrub --direct` with s3:ListBucket, s3:GetObject and s3:DeleteObject on the whole state bucket.",
-		})
+		}.WithNext("Run ", diag.Slipway("scrub").Flags("--direct"), " with s3:ListBucket, s3:GetObject and s3:DeleteObject on the whole state bucket."))
 		return nil, nil
 	}
 	if err != nil || len(responses) == 0 {

@@ -84,8 +84,8 @@ func (c *planning) judgeProtection(read *liveRead) diag.Diagnostics {
 	if name := protectedBy(read.properties, read.found.Properties); read.err == nil && name != "" {
 		d := diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Path: "Properties." + name, Summary: id + " (" + r.ResourceType + ") has deletion protection",
-			Detail: "the delete of " + r.PhysicalID + " would fail after the resources that use it are gone", Next: c.adviseOnProtection(change, r),
-		}
+			Detail: "the delete of " + r.PhysicalID + " would fail after the resources that use it are gone",
+		}.WithNext(c.adviseOnProtection(change, r))
 		// A deploy or a rollback that removes a nested stack is not a destroy. The nested stack's own run can't tell, and comes after changes.
 		if c.at.nested && (c.at.pass == ownRunPass || situationOf(c.req).command != runlog.CommandDestroy) {
 			d.Severity = diag.Warning

@@ -74,7 +74,8 @@ func (c *planning) checkMemberToRemove() diag.Diagnostics {
 	case c.at.command == runlog.CommandDestroy && s.Part.Pruned && exists && !was.Preview && was.Context != c.req.Options.Context:
 		return c.refuseMember("was deployed with other context, so it is not pruned", "the app may still have it under that context",
 			stackgroup.DataOf(c.working.Persisted).Sentence(),
-			" Give each context a group of its own. If the app no longer has the stack, run ", diag.Slipway("destroy").On(s.StackRef).Flags("--from-state"), ".")
+			" Give each context a group of its own. If the app no longer has the stack, run ",
+			diag.Slipway("destroy").On(s.StackRef).Flags("--from-state"), ".")
 	}
 	return nil
 }
@@ -89,7 +90,8 @@ func (c *planning) checkMemberToDeploy(ctx context.Context) (diag.Diagnostics, e
 		return c.refuseMember("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources."), nil
 	case other && was.Preview:
 		return c.refuseMember("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
-			"Pass --preview ", was.Name, ", or first run ", diag.Slipway("destroy").Option("--group", was.Name), ". ", c.dataOfGroup(ctx, was.Name).SentenceOn("The preview")).WithCode(codes.StackInPreview), nil
+			"Pass --preview ", was.Name, ", or first run ", diag.Slipway("destroy").Option("--group", was.Name), ". ",
+			c.dataOfGroup(ctx, was.Name).SentenceOn("The preview")).WithCode(codes.StackInPreview), nil
 	case other && spec.Preview:
 		return c.refuseMember("exists outside preview "+spec.Name, "an existing stack can't become part of a preview",
 			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively."), nil

@@ -57,7 +57,8 @@ func leftNote(ref addrs.StackRef, group string, req request.Request, data stackg
 	}
 	next := diag.Say("If you no longer need it, ", command)
 	if data.Possible() {
-		next = diag.Say("If you have renamed it, run ", diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", ref.Name), " before you deploy. ",
+		next = diag.Say("If you have renamed it, run ", diag.Slipway("refactor").Flags("--write").Option("--additional-stack-name", ref.Name),
+			" before you deploy. ",
 			"If you no longer need it or its data, ", command)
 	}
 	return diag.Diagnostic{

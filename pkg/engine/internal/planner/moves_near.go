@@ -204,7 +204,8 @@ func (d *deployment) adviseImport(m moves.NearMiss) diag.Text {
 	}
 	from := addrs.StackRef{Account: m.Dropped.In.Account, Region: m.Dropped.In.Region, Name: m.Dropped.Stack}
 	to := addrs.StackRef{Account: m.Created.In.Account, Region: m.Created.In.Region, Name: m.Created.Stack}
-	return diag.Say("If both types can manage the resource, as those of Table and TableV2 can, release it with ", addrs.RemoveCommand(from, m.Dropped.LogicalID),
+	return diag.Say("If both types can manage the resource, as those of Table and TableV2 can, release it with ",
+		addrs.RemoveCommand(from, m.Dropped.LogicalID),
 		". Then run ", tasks.ImportCommand(to, tasks.Finding{LogicalID: m.Created.LogicalID, PhysicalID: id}), ".")
 }
 

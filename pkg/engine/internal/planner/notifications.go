@@ -234,7 +234,8 @@ func (s *stackSlots) erasure(c diff.Change, sender, subscriber notifier, managed
 	switch {
 	case !managed:
 		d.Detail = "at a Delete, its handler removes all notifications that this stack has added to the bucket " + bucket
-		d = d.WithNext("If it was only renamed, run ", diag.Slipway("refactor").Flags("--write"), " first. Otherwise remove both in one deploy, and add ", other, " again in the next.")
+		d = d.WithNext("If it was only renamed, run ", diag.Slipway("refactor").Flags("--write"), " first. Otherwise remove both in one deploy, and add ",
+			other, " again in the next.")
 	case c.Action == diff.ActionDelete:
 		d.Next += " Deploy that while " + c.LogicalID + " is still in the app, and remove it afterwards."
 	}

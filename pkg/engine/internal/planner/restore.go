@@ -107,7 +107,8 @@ func (c *comparison) checkUndeclared(id string, r *state.Resource, live map[stri
 		return declared || live[name] == nil || secrets.HasMask(r.ObservedProperties[name])
 	})
 	if len(names) > 0 {
-		c.differs(id, "%s keeps its changed %s, which the version does not declare; %s shows the change afterwards", r.PhysicalID, strings.Join(names, ", "), diag.Slipway("drift"))
+		c.differs(id, "%s keeps its changed %s, which the version does not declare; %s shows the change afterwards", r.PhysicalID,
+			strings.Join(names, ", "), diag.Slipway("drift"))
 	}
 }
 

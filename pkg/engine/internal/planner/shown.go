@@ -157,7 +157,8 @@ func (c *planning) checkCleanupIsCurrent(ctx context.Context) (diag.Diagnostics,
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.UnexpectedState, Stack: s.Name, Summary: request.SummaryUnexpectedState,
 		Detail: "this deploy had updated the stack before that, and was about to delete its old resources",
-	}}.WithNext("Check with ", diag.Slipway("diff"), " that the stack has the version that you want. Its next deploy deletes any old resources that are left."), nil
+	}}.WithNext("Check with ",
+		diag.Slipway("diff"), " that the stack has the version that you want. Its next deploy deletes any old resources that are left."), nil
 }
 
 // CheckBases refuses a deployment if the state, templates or parameters of its plans differ from those of the plan that was shown.

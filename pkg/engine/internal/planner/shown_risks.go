@@ -64,7 +64,7 @@ func (p *Stack) reportUnshownRisk(req request.Request, s request.Stack, d planch
 	if req.Unreviewed {
 		found[0].Severity = diag.Warning
 		found[0].Code = "risk_not_shown"
-		found[0].Next = ""
+		found[0] = found[0].WithNext()
 	}
 	return found
 }

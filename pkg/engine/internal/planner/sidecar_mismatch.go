@@ -25,5 +25,6 @@ func (c *comparison) warnUnmatched() diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the state was changed outside Slipway, so it may have been deployed with other parameters",
 		Detail: "these parameters keep the values that Slipway was last given: " + strings.Join(kept, ", "),
-	}}.WithNext("Review the plan, and pass other values with --parameters. ", diag.Slipway("state restore", "STACK", "VERSION"), " restores an earlier state with its parameters.")
+	}}.WithNext("Review the plan, and pass other values with --parameters. ", diag.Slipway("state restore", "STACK", "VERSION"),
+		" restores an earlier state with its parameters.")
 }

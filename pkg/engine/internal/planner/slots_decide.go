@@ -218,7 +218,8 @@ func (d *decision) refuseRival(h holding) bool {
 		default:
 			next := diag.Say("Merge the two into one resource, or give one of them another name or target.")
 			if !d.has(other.SlotHolder) && !other.arrives() {
-				next = diag.Say(next, " If the resource has moved, deploy both stacks with one command, or run ", diag.Slipway("refactor").Flags("--write"), " first.")
+				next = diag.Say(next, " If the resource has moved, deploy both stacks with one command, or run ",
+					diag.Slipway("refactor").Flags("--write"), " first.")
 			}
 			d.refuse(h, id+" would overwrite "+d.name(other), detail+", and a slot has only one owner", next)
 		}
@@ -362,7 +363,8 @@ func (d *decision) refuseLastingPolicy(h, next holding, sole bool) bool {
 
 	advice := diag.Say("First deploy ", h.LogicalID, " with the same policy document as ", d.name(next), ". Then repeat this command.")
 	if destroys && sole {
-		advice = diag.Say(advice, " If you no longer have its template, run ", d.revertCommand(next), " and ", addrs.RemoveCommand(d.ref, h.LogicalID), " instead of that deploy.")
+		advice = diag.Say(advice, " If you no longer have its template, run ", d.revertCommand(next), " and ",
+			addrs.RemoveCommand(d.ref, h.LogicalID), " instead of that deploy.")
 	}
 	d.refuse(h, "the policy of "+h.LogicalID+" might stay in force",
 		"the "+h.slot.String()+" would not be deleted, because "+d.name(next)+" holds it too, with another policy", advice)

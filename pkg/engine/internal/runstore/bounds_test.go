@@ -44,3 +44,24 @@ func TestOneLongMessageIsShortened(t *testing.T) {
 		t.Errorf("the event has %d bytes, and the operation's error has %d, want only the event shortened", size, len(e.Error.Message))
 	}
 }
+
+func TestACommandThatIsCutOffIsNotStoredAsData(t *testing.T) {
+	long := diag.Slipway("state rm", strings.Repeat("x", maxDiagnosticBytes))
+	message := diag.Say("Run ", diag.Slipway("doctor"), " or ", long)
+	event := boundedEvent(runlog.Event{
+		Message: message.Plain, Advised: message.Advised,
+		Error:   &runlog.OpError{Message: message.Plain, Advised: message.Advised},
+		Failure: &runlog.Failure{Detail: message.Plain, Advised: message.Advised},
+	})
+
+	for name, advised := range map[string]diag.Advised{
+		"an event":     event.Advised,
+		"an error":     event.Error.Advised,
+		"a failure":    event.Failure.Advised,
+		"a diagnostic": boundedDiagnostics(diag.Diagnostics{{Severity: diag.Error}}.WithNext(message))[0].Advised,
+	} {
+		if len(advised) != 1 || advised[0].Path != "doctor" {
+			t.Errorf("%s has %d commands, want only the one that its text still has", name, len(advised))
+		}
+	}
+}

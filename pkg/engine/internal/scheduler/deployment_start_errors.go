@@ -45,7 +45,8 @@ var denied = diag.Say("The role of the state machine has to allow states:StartEx
 var startErrors = []startError{
 	{"AccessDenied", 3, denied},
 	{"States.Permissions", 3, denied},
-	{"States.TaskFailed", maxStrikes, diag.Say("The role of the state machine has to trust states.amazonaws.com: ", diag.Slipway("bootstrap"), " restores it. Then deploy again.")},
+	{"States.TaskFailed", maxStrikes, diag.Say("The role of the state machine has to trust states.amazonaws.com: ",
+		diag.Slipway("bootstrap"), " restores it. Then deploy again.")},
 	{"ExecutionLimitExceeded", 3 * maxStrikes, diag.Say("The account has reached its quota of open executions. Deploy again when others have ended, or request a higher quota.")},
 	{"Throttling", 3 * maxStrikes, diag.Say("The account starts more executions than its quota allows: deploy again a little later.")},
 	{"ExecutionAlreadyExists", 1, diag.Say("It has ended before it did anything: look at that execution in Step Functions, then deploy again.")},

@@ -2,11 +2,13 @@ package secrets
 
 import (
 	"errors"
+	"fmt"
 	"reflect"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -59,5 +61,20 @@ func TestAFailureIsMaskedAndWrapsNothing(t *testing.T) {
 	}
 	if m.failure(nil) != nil {
 		t.Error("success becomes a failure")
+	}
+}
+
+func TestAFailureKeepsOnlyTheCommandsWithoutSecrets(t *testing.T) {
+	m := redactingProvider{redactor: secret.NewRedactor([]any{"marker-sealed"}, nil)}
+	message := diag.Say("run ", diag.Slipway("state rm", "Shop", "marker-sealed"), " or ", diag.Slipway("doctor"))
+
+	for name, cause := range map[string]error{
+		"a provider's error": &provider.Error{Message: message.Plain, Advised: message.Advised},
+		"another error":      fmt.Errorf("deleting: %w", message.Err()),
+	} {
+		got, _ := errors.AsType[*provider.Error](m.failure(cause))
+		if want := diag.Say(diag.Slipway("doctor")).Advised; !reflect.DeepEqual(got.Advised, want) {
+			t.Errorf("%s advises %v, want %v", name, got.Advised, want)
+		}
 	}
 }

@@ -78,5 +78,5 @@ func (st *Stack) requireIdleFor(ctx context.Context, conflicts func(state.Segmen
 		return err
 	}
 	return st.Refusal(codes.RollbackPending, "", "a deploy of stack "+st.Name+" has failed and was not rolled back",
-		"Deploy it again, or run `slipway rollback "+addrs.InCommand(addrs.Outermost(st.StackRef))+"`.")
+		"Deploy it again, or run ", diag.Slipway("rollback").On(addrs.Outermost(st.StackRef)), ".")
 }

@@ -167,7 +167,7 @@ func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, err
 		etag := st.Working.StateETag
 		if done := c.Record == nil && etag == "" || c.Record != nil && st.Generation.RunID == s.header.RunID; etag != c.From && !done {
 			return nil, st.Refusal("state_conflict", "", "another tool has written the state of stack "+st.Name+" in spite of its lock",
-				"Check the state of the run's stacks, beginning with `slipway state show "+addrs.InCommand(st.StackRef)+"`, then run the command again.")
+				"Check the state of the run's stacks, beginning with ", diag.Slipway("state show").On(st.StackRef), ", then run the command again.")
 		}
 		return st.Working, nil
 	})

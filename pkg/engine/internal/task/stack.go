@@ -143,9 +143,9 @@ func (st *Stack) check(ctx context.Context) error {
 	return nil
 }
 
-// Refusal returns an error about the stack or, if id is not empty, about one of its resources.
-func (st *Stack) Refusal(code, id, summary, next string) diag.Diagnostics {
-	return diag.Diagnostics{{Severity: diag.Error, Code: code, Stack: st.Name, LogicalID: id, Summary: summary, Next: next}}
+// Refusal returns an error about the stack or, if id is not empty, about one of its resources. next has the parts of diag.Say.
+func (st *Stack) Refusal(code, id, summary string, next ...any) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Stack: st.Name, LogicalID: id, Summary: summary}}.WithNext(next...)
 }
 
 // Context returns the context for AWS requests on behalf of the stack.
@@ -173,7 +173,7 @@ func (st *Stack) RequireDeployed() error {
 		return nil
 	}
 	return st.Refusal(codes.StackNotFound, "", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account),
-		"`slipway state list` shows the stacks that have been deployed.")
+		diag.Slipway("state list"), " shows the stacks that have been deployed.")
 }
 
 // Observer returns the reader of the stack's live resources. Its methods need the result of Context.
