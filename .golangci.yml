@@ -1,7 +1,6 @@
 version: "2"
 run:
   build-tags: [emulators, lambda.norpc, outsidedata, releasedata]
-  timeout: 30m
 linters:
   default: none
   enable:

@@ -135,6 +135,7 @@ func TestMutants(t *testing.T) {
 		t.Skip("it takes many minutes; make sim-mutants runs it")
 	}
 	eachMutant(t, func(t *testing.T, m mutant) {
+		t.Parallel()
 		overlay := m.apply(t)
 		if m.test != "" {
 			m.expectFailure(t, overlay)
@@ -145,9 +146,15 @@ func TestMutants(t *testing.T) {
 	})
 }
 
+// goTest returns the command that runs one test with a mutant's overlay. It has the flags of `make test`, and so shares its compilation.
+func goTest(t *testing.T, overlay, test string, testFlags ...string) *exec.Cmd {
+	args := []string{"test", "-tags", "lambda.norpc", "-vet=off", "-timeout", "120m", "-overlay", overlay, "-run", "^" + test + "$", "-args"}
+	return exec.CommandContext(t.Context(), "go", append(args, testFlags...)...)
+}
+
 // expectFailure runs the mutant's scripted test. A patch that does not compile does not count as caught.
 func (m mutant) expectFailure(t *testing.T, overlay string) {
-	test := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, "-run", "^"+m.test+"$")
+	test := goTest(t, overlay, m.test)
 	test.Dir = filepath.Join(root(t), m.testDir)
 	out, err := test.CombinedOutput()
 
@@ -160,8 +167,7 @@ func (m mutant) expectFailure(t *testing.T, overlay string) {
 
 // expectViolation plays histories until one violates the mutant's invariant.
 func (m mutant) expectViolation(t *testing.T, overlay string) {
-	play := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, "-run", "^"+m.playedBy+"$", "-timeout", "60m",
-		"-args", "-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief", "-keep", "10", "-until", m.invariant)
+	play := goTest(t, overlay, m.playedBy, "-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief", "-keep", "10", "-until", m.invariant)
 	out, err := play.CombinedOutput()
 
 	for _, match := range violatedBy.FindAllStringSubmatch(string(out), -1) {

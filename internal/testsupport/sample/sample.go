@@ -1,8 +1,8 @@
 // Package sample lets a long test run only a subset of its cases. It is for tests that repeat one check for every crash point, seed or
 // corpus file.
 //
-// A plain `go test` runs every case, and so does CI. With SLIPWAY_TEST_SAMPLE=N, such a test runs every Nth case. `make test` and the race
-// detector runs use this setting. SLIPWAY_TEST_SEED selects which cases run, and N consecutive seeds cover all of them. SLIPWAY_TEST_SEED
+// A plain `go test` runs every case, and so does the nightly workflow. With SLIPWAY_TEST_SAMPLE=N, such a test runs every Nth case.
+// `make test` and CI use this setting. SLIPWAY_TEST_SEED selects which cases run, and N consecutive seeds cover all of them. It
 // also seeds the tests that make random choices, so those choices change only when the seed changes.
 package sample
 
@@ -70,11 +70,11 @@ func Partial(t testing.TB) bool {
 }
 
 // Slow skips a slow test in a plain `make test`, which sets SLIPWAY_TEST_QUICK=1. The test still runs with SAMPLE=1, with PACKAGES, and
-// under the race detector.
+// with SLOW=1, which CI sets. Call it in a test whose sample takes more than about a processor second.
 func Slow(t testing.TB) {
 	t.Helper()
 	if number(t, quickVariable) > 0 {
-		t.Skip("this test is slow; `make test` runs it with SAMPLE=1, or if PACKAGES names its package")
+		t.Skip("this test is slow; `make test` runs it with SLOW=1, or if PACKAGES names its package")
 	}
 }
 

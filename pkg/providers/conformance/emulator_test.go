@@ -28,12 +28,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
-// lifeCycle names the basic checks, which run for every test case. The remaining checks may run for only a sample of the test cases.
+// lifeCycle names the basic checks, which even a sample runs for every test case on one emulator.
 var lifeCycle = []string{"create", "change", "remove", "delete"}
 
-// TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded results. The fault injection
-// checks take most of the time, so a test run may include them for only a sample of the cases. Every case is also checked, on one of the
-// emulators, against the rules that all providers must obey (laws.go). The laws "Replacements" and "Defaults" take the same sample.
+// TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded results. Every case is also
+// checked, on one of the emulators, against the rules that all providers must obey (laws.go).
+//
+// A case outside the sample gets only its life cycle and its laws, on that emulator. It gets no injected faults, which take most of the
+// time, and not the laws "Replacements" and "Defaults".
 func TestMatrix(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -47,6 +49,12 @@ func TestMatrix(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			on, lawful := c.forLaws(known)
+			checkedElsewhere := on != "" && on != emulator
+			if !whole && checkedElsewhere {
+				t.Skipf("the sample runs this case only on %s", on)
+			}
+
 			now := map[string]string{}
 			for _, check := range checks {
 				if !whole && !slices.Contains(lifeCycle, check.name) {
@@ -61,7 +69,7 @@ func TestMatrix(t *testing.T) {
 					}
 				})
 			}
-			if on, lawful := c.forLaws(known); on == emulator {
+			if on == emulator {
 				obeys(t, lawful, "laws", func(l *life, _ *testing.T) error { return l.checkLaws() })
 				if whole && len(c.Replace) > 0 {
 					obeys(t, lawful, "replacements", (*life).checkReplacements)
