@@ -8,7 +8,7 @@ import (
 	"golang.org/x/mod/module"
 )
 
-// Number is the version number of this Slipway source tree. It ends in "-dev" between releases. CONTRIBUTING.md says how to release.
+// Number is the version number of this Slipway source tree. It ends in "-dev" between releases (docs/maintainers/releasing.md).
 const Number = "0.13.0-dev"
 
 // Module is the path of Slipway's Go module.
