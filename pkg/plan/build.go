@@ -38,6 +38,8 @@ type Leftover struct {
 	Policy       string
 	// RunID is the run that left the resource behind.
 	RunID string
+	// OfThisDeployment is true if that run has deferred its cleanup to this one.
+	OfThisDeployment bool
 	// DeleteFirst is true if the leftover must be deleted before its logical ID gets a new resource, instead of in the cleanup phase. That is
 	// the case if the leftover comes from a failed create, or has the name that the new resource needs.
 	DeleteFirst bool
@@ -79,7 +81,7 @@ func deletedFirst(ops []Operation, leftovers []Leftover) (first []Operation, res
 		}
 		op := Operation{
 			ID: operation.OldID(l.LogicalID + ".remnant"), Kind: KindResource, Phase: PhaseForward, Action: ActionDelete,
-			LogicalID: l.LogicalID, Type: l.Type, Policy: l.Policy, PhysicalID: l.PhysicalID,
+			LogicalID: l.LogicalID, Type: l.Type, Policy: l.Policy, PhysicalID: l.PhysicalID, Leftover: !l.OfThisDeployment,
 		}
 		if slices.Contains(ops[i].DependsOn, op.ID) {
 			op.ID = operation.OldID(fmt.Sprintf("%s.remnant%d", l.LogicalID, len(first)+1))
@@ -173,7 +175,7 @@ func cleanup(in Input) []Operation {
 	for i, l := range in.Leftovers {
 		op := Operation{
 			ID: operation.OldID(l.LogicalID), Action: ActionDelete, LogicalID: l.LogicalID, Type: l.Type,
-			Policy: l.Policy, PhysicalID: l.PhysicalID,
+			Policy: l.Policy, PhysicalID: l.PhysicalID, Leftover: !l.OfThisDeployment,
 		}
 		if l.Retain {
 			op.Action = ActionForget

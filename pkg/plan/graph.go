@@ -23,6 +23,15 @@ func (p Plan) graph() *graph.Graph {
 	return g
 }
 
+// ByID indexes the operations by their IDs.
+func (p Plan) ByID() map[string]Operation {
+	byID := make(map[string]Operation, len(p.Operations))
+	for _, op := range p.Operations {
+		byID[op.ID] = op
+	}
+	return byID
+}
+
 // WithDependents returns the given operation IDs, plus the IDs of all their direct and indirect dependents.
 func (p Plan) WithDependents(ids []string) map[string]bool {
 	order := NewOrder(p)

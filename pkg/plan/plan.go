@@ -93,6 +93,9 @@ type Operation struct {
 	Policy string `json:"policy,omitempty"`
 	// PhysicalID identifies the resource that a cleanup or a rollback works on, if it is known at planning time.
 	PhysicalID string `json:"physicalId,omitempty"`
+	// Leftover is true if the operation removes an old resource that an earlier deployment has left, so that it is no part of a
+	// replacement by this one.
+	Leftover bool `json:"leftover,omitempty"`
 	// Undoes is the id of the operation that this one reverts.
 	Undoes string `json:"undoes,omitempty"`
 	// Readers has the existing resources that are stale if this operation recreates its resource, each with the properties that have to

@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/ending"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
@@ -23,7 +24,7 @@ type Memory = scheduler.Memory
 // These are the engine's dependencies on AWS and on the mode that it runs in.
 type (
 	// Reports sends the caller of an admitted run the results that the run log does not contain.
-	Reports = scheduler.Reports
+	Reports = ending.Reports
 	// Publisher publishes assets.
 	Publisher = executor.Publisher
 	// UploadPublisher publishes the assets of requests that came with an upload.

@@ -30,12 +30,15 @@ func (e *Engine) Cancel(ctx context.Context, runID, by string) error {
 	if h.Result != "" || h.Status == runlog.StatusClosed {
 		return fmt.Errorf("cancelling run %s: it has ended as %s: %w", runID, h.Result, ErrEnded)
 	}
-	if done, err := scheduler.WorkDone(ctx, e.Objects, h); err != nil || done {
-		if err != nil {
-			return err
-		}
+
+	progress, err := scheduler.ProgressOf(ctx, e.Objects, h)
+	if err != nil {
+		return err
+	}
+	if progress.Done {
 		return fmt.Errorf("cancelling run %s: its work is done, and it is about to end: %w", runID, ErrEnded)
 	}
+
 	err = e.storeCancellation(ctx, h, scheduler.Cancellation{By: state.Printable(by), At: e.Clock.Now().UTC()})
 	if err != nil || !e.mode().Distributed {
 		return err

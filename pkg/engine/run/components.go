@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/ending"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
@@ -107,16 +108,16 @@ func (e *Engine) planner() planner.Planner {
 }
 
 // stateWriter saves the state of stacks.
-func (e *Engine) stateWriter() scheduler.StateWriter {
-	return scheduler.StateWriter{
+func (e *Engine) stateWriter() workingstate.Writer {
+	return workingstate.Writer{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Live: e.liveReader(), Waves: e.waves(), Unsaved: e.Unsaved,
 		ReadsLock: e.mode().Distributed,
 	}
 }
 
 // closer writes the last files of runs and determines their results.
-func (e *Engine) closer() scheduler.Closer {
-	return scheduler.Closer{StateWriter: e.stateWriter(), Sealing: e.secrets(), Journal: e.journal(), Reports: e.Reports}
+func (e *Engine) closer() ending.Closer {
+	return ending.Closer{Writer: e.stateWriter(), Sealing: e.secrets(), Journal: e.journal(), Reports: e.Reports}
 }
 
 // executor executes operations.

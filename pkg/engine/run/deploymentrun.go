@@ -274,7 +274,12 @@ func (e deploymentRun) conclude(ctx context.Context, h *runlog.Header) (runlog.R
 	if err := e.copyLateReviews(ctx, h); err != nil {
 		return "", err
 	}
-	return e.closer().Deployment(ctx, h)
+
+	progress, err := scheduler.ProgressOf(ctx, e.Objects, *h)
+	if err != nil {
+		return "", err
+	}
+	return e.closer().Deployment(ctx, h, progress)
 }
 
 // recoverRun recovers the stack runs that were interrupted together with a deployment, and then closes the deployment.
@@ -321,10 +326,11 @@ func (e deploymentRun) recoverRun(ctx context.Context, h runlog.Header) (Settled
 	if err != nil {
 		return Settled{}, err
 	}
-	if done, err := scheduler.WorkDone(ctx, e.Objects, h); err != nil || !done {
-		if err != nil {
-			return Settled{}, err
-		}
+	progress, err := scheduler.ProgressOf(ctx, e.Objects, h)
+	if err != nil {
+		return Settled{}, err
+	}
+	if !progress.Done {
 		return e.closeInterrupted(ctx, h)
 	}
 	return e.closeRecovered(ctx, h, result)

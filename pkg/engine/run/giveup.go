@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/ending"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -60,7 +60,7 @@ func (e *Engine) closeDamaged(ctx context.Context, runID string, damage error) (
 		if unknown, err = (stackRun{e}).salvage(ctx, h); !isDamage(err) {
 			return unknown, err
 		}
-		unknown = diag.Diagnostics{unknownOutcome(h, "", "the results of run "+runID+" can't be saved", err.Error())}
+		unknown = diag.Diagnostics{ending.UnknownOutcome(h, "", "the results of run "+runID+" can't be saved", err.Error())}
 	}
 	h.Diagnostics = append(h.Diagnostics, unknown...)
 	h.Failure = &runlog.Failure{Code: "run_unreadable", Summary: "the run was given up", Detail: damage.Error()}
@@ -84,7 +84,7 @@ func (e stackRun) salvage(ctx context.Context, h runlog.Header) (unknown diag.Di
 		case err == nil && op.Status.Ended():
 			ops[planned.ID] = op
 		case err == nil || isDamage(err):
-			unknown = append(unknown, unknownOutcome(h, planned.LogicalID, "the outcome of its "+strings.ToLower(string(planned.Action))+" is unknown", "run "+h.RunID+" was given up"))
+			unknown = append(unknown, ending.UnknownOutcome(h, planned.LogicalID, "the outcome of its "+strings.ToLower(string(planned.Action))+" is unknown", "run "+h.RunID+" was given up"))
 		case !errors.Is(err, runlog.ErrNotFound):
 			return nil, err
 		}
@@ -98,13 +98,14 @@ func (e stackRun) salvage(ctx context.Context, h runlog.Header) (unknown diag.Di
 	if waiting, err := e.lockForRecovery(ctx, &h); waiting || err != nil {
 		return nil, cmp.Or(err, errors.New("another run has the stack's lock; run the command again after it"))
 	}
-	h.Diagnostics = append(h.Diagnostics, unknown...)
-	_, err = e.mergeDead(ctx, h, file, ops)
-	return unknown, err
-}
 
-func unknownOutcome(h runlog.Header, logicalID, summary, detail string) diag.Diagnostic {
-	return diag.Diagnostic{
-		Severity: diag.Warning, Code: codes.OutcomeUnknown, Stack: h.Stack.Name, LogicalID: logicalID, Summary: summary, Detail: detail,
-	}.WithNext("Compare the stack with ", tasks.DriftCommand(h.Stack), ". Import or delete a new resource that its state lacks.")
+	progress, err := scheduler.ProgressOf(ctx, e.Objects, h)
+	if err != nil {
+		return nil, err
+	}
+	progress.Done = false // Some of its results may be missing.
+
+	h.Diagnostics = append(h.Diagnostics, unknown...)
+	_, err = e.closeDead(ctx, h, progress, file, ops)
+	return unknown, err
 }

@@ -214,7 +214,7 @@ func TestTheRemnantOfAFailedCreateIsDeletedBeforeTheNextCreate(t *testing.T) {
 	w.cloud.forget()
 	w.cloud.script("create A", script{id: "the-name"})
 	w.cloud.script("delete A", script{})
-	w.succeeded(w.deploy(timeout("1")), did(counts{Created: 1}), calls("delete A", "create A"))
+	w.succeeded(w.deploy(timeout("1")), did(counts{Created: 1, Deleted: 1}), calls("delete A", "create A"))
 	same(w, "what exists", []string{"the-name"}, w.cloud.exists())
 }
 

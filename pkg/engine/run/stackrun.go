@@ -120,7 +120,11 @@ func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, err
 }
 
 func (e stackRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
-	return e.closer().Stack(ctx, h)
+	progress, err := scheduler.ProgressOf(ctx, e.Objects, *h)
+	if err != nil {
+		return "", err
+	}
+	return e.closer().Stack(ctx, h, progress)
 }
 
 // abandon has nothing to do, because the run of a stack prepares no other runs.

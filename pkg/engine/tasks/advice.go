@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -24,6 +25,15 @@ func ImportCommand(stack addrs.StackRef, resources ...Finding) string {
 		flags = append(flags, "--resource", strings.ReplaceAll(nested, "~", "/")+r.LogicalID+"="+r.PhysicalID)
 	}
 	return "`slipway import " + addrs.InCommand(addrs.Outermost(stack)) + texts.ShellWords(flags) + "`"
+}
+
+// ImportFlags returns the arguments of `slipway import` that name some resources of a stack, which may be a nested one.
+func ImportFlags(stack addrs.StackRef, resources ...Finding) (args []diag.Arg) {
+	_, nested, _ := strings.Cut(stack.Name+"~", "~")
+	for _, r := range resources {
+		args = append(args, diag.Arg{Flag: "--resource", Value: strings.ReplaceAll(nested, "~", "/") + r.LogicalID + "=" + r.PhysicalID})
+	}
+	return args
 }
 
 // DriftCommand returns the command that checks a stack for drift. A nested stack is checked with its parent.

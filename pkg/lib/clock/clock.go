@@ -72,3 +72,11 @@ var (
 	_ Clock = Real{}
 	_ Clock = Scaled{}
 )
+
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

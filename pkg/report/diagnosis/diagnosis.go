@@ -124,7 +124,7 @@ func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 			}
 		}
 		if len(found) == 0 && !explained[r.RunID] {
-			found = rd.unexplainedFailure(r)
+			found = rd.unexplainedFailure(r, outermostRun(c, r))
 		}
 		if len(found) > 0 || explained[r.RunID] {
 			explained[r.RunID], explained[cmp.Or(r.Parent, r.RunID)] = true, true
@@ -211,8 +211,9 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 	return found
 }
 
-// unexplainedFailure explains a run that did not succeed although it has no failed operation and no error diagnostic.
-func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
+// unexplainedFailure explains a run that did not succeed although it has no failed operation and no error diagnostic. outermost is
+// the run of its outermost stack.
+func (rd Reader) unexplainedFailure(r, outermost *timeline.Run) []Cause {
 	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{rd.retryCommand(r.Header)}}
 	c.Advice = "Run the same command again. It continues from the saved state."
 	switch {
@@ -250,11 +251,34 @@ func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
 	} else if r.Abandoned || r.Epoch > 1 {
 		c.Kind = "interrupted"
 	}
-	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
+
+	stoppedDeploy := r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed"
+	if stoppedDeploy && len(r.Ops) > 0 && mayRollBack(outermost) {
 		c.Advice = "Deploy again to continue, or roll back."
 		c.Commands = append(c.Commands, rd.onStack("rollback", r.Stack))
 	}
 	return []Cause{c}
+}
+
+// outermostRun returns the run of the stack that contains a run's nested stack, or else the run itself.
+func outermostRun(c *timeline.Timeline, r *timeline.Run) *timeline.Run {
+	for r.IsNested() {
+		parent := slices.IndexFunc(c.Runs, func(other *timeline.Run) bool { return other.RunID == r.Parent })
+		if parent < 0 {
+			break
+		}
+		r = c.Runs[parent]
+	}
+	return r
+}
+
+// mayRollBack reports whether `slipway rollback` can follow the deploy of an outermost stack. Only its end finds that out, so a deploy that
+// awaits its recovery counts only if its cleanup has not begun.
+func mayRollBack(r *timeline.Run) bool {
+	if r.Result != "" {
+		return !r.RefusesRollback()
+	}
+	return !slices.ContainsFunc(r.Ops, func(op *timeline.Op) bool { return op.Phase == plan.PhaseCleanup && (op.Start != 0 || op.End != 0) })
 }
 
 func leftBehind(r *timeline.Run) string {

@@ -271,7 +271,7 @@ func (t *Tail) fill(ctx context.Context, c *cursor) bool {
 		// The next read repeats the millisecond of the last event, because more events may have that time.
 		c.next = c.next.Add(time.Millisecond)
 		if len(c.events) > 0 {
-			c.next = latest(c.next, c.events[len(c.events)-1].Time)
+			c.next = clock.Later(c.next, c.events[len(c.events)-1].Time)
 		}
 	}
 	return true
@@ -291,17 +291,10 @@ func (c *cursor) advance(to time.Time) {
 // finish records that the pass is complete.
 func (c *cursor) finish() {
 	c.advance(c.began)
-	c.recent = latest(c.floor, c.began.Add(-usualDelay).Truncate(time.Millisecond))
+	c.recent = clock.Later(c.floor, c.began.Add(-usualDelay).Truncate(time.Millisecond))
 	if c.recheck {
 		c.rechecked = c.began
 	}
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // identify gives an ID to each event without one, as some emulators send them. A response begins at a whole millisecond, so equal events

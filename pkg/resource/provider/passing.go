@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // MayPass reports whether an error can be caused by eventual consistency: a role, policy, key, network or secret that the call refers to has
@@ -126,4 +128,9 @@ type Writes struct {
 	Resource time.Time `json:"resource,omitzero"`
 	// Access is when a role, a key, an identity policy or a resource policy was.
 	Access time.Time `json:"access,omitzero"`
+}
+
+// Later returns the later time of each kind.
+func (w Writes) Later(other Writes) Writes {
+	return Writes{Resource: clock.Later(w.Resource, other.Resource), Access: clock.Later(w.Access, other.Access)}
 }

@@ -29,7 +29,7 @@ type Provenance struct {
 type Footprint struct {
 	// FoundETag is the ETag of the state that the run has planned from. It is empty if there was none.
 	FoundETag string `json:"foundEtag,omitempty"`
-	// Operated is true if the run has begun an operation.
+	// Operated is true if the run has begun an operation, or has removed a deploy from the rollback journal.
 	Operated bool `json:"operated,omitempty"`
 	// LeavesJournal is true if a rollback has not reverted all the deploys that the rollback journal lists.
 	LeavesJournal bool `json:"leavesJournal,omitempty"`

@@ -209,7 +209,8 @@ type Header struct {
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	Counts     Counts    `json:"counts"`
-	// DeletedData is true if the cleanup of the stack or of a nested stack has deleted a stateful resource. No rollback follows that.
+	// DeletedData is true if the deploy has failed, and a rollback would return to a store that has been deleted or released. Like
+	// UnstableTarget, it is set in the run of the outermost stack.
 	DeletedData bool `json:"deletedData,omitempty"`
 	// UnstableTarget is true if the deploy has failed, and a rollback would return to a version that has never been stable.
 	UnstableTarget bool `json:"unstableTarget,omitempty"`
@@ -224,6 +225,9 @@ type Header struct {
 
 	Version int64 `json:"-"`
 }
+
+// IsNested reports whether the run is that of a nested stack.
+func (h Header) IsNested() bool { return h.Stack != addrs.Outermost(h.Stack) }
 
 // RefusesRollback reports whether `slipway rollback` would be refused after the run, so that no advice may name it.
 func (h Header) RefusesRollback() bool { return h.DeletedData || h.UnstableTarget }

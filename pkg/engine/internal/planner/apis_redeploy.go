@@ -142,8 +142,8 @@ func (c *comparison) orderAfterRoutes(api resourcetype.API, id string) {
 	}
 }
 
-// BeginAPIs records in the working state what the APIs serve whose routes the run changes.
-func (f File) BeginAPIs(ws *workingstate.State) {
+// beginAPIs records in the working state what the APIs serve whose routes the run changes.
+func (f File) beginAPIs(ws *workingstate.State) {
 	for _, change := range f.APIs {
 		ws.NoteAPISnapshot(change.API, change.Snapshot)
 	}

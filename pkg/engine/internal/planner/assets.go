@@ -37,8 +37,8 @@ func (c *comparison) assets() map[string][]string {
 	return lists
 }
 
-// BeginAssets records in the working state which assets the run deploys.
-func (f File) BeginAssets(ws *workingstate.State) {
+// beginAssets records in the working state which assets the run deploys.
+func (f File) beginAssets(ws *workingstate.State) {
 	ws.Assets.Template = f.Assets
 	// The journal of a nested stack can span several successful runs of it, and only the assets of the last two are listed.
 	name := ws.Record.StackName
@@ -47,7 +47,7 @@ func (f File) BeginAssets(ws *workingstate.State) {
 
 // EndAssets lets the working state drop the assets of earlier deploys if every create and update has succeeded.
 func (f File) EndAssets(ws *workingstate.State, ops map[string]runlog.Op) {
-	f.BeginAssets(ws)
+	f.beginAssets(ws)
 	for _, op := range f.Plan.Operations {
 		if op.Phase == plan.PhaseForward && ops[op.ID].Status != runlog.OpSucceeded {
 			return

@@ -291,6 +291,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	importers := outdated(readers)
 	old := deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes)
 	for i := range old {
+		old[i].OfThisDeployment = c.req.Cleanup && runstore.SameDeployment(old[i].RunID, c.req.RunID)
 		path := crossstack.Path(c.stack.Name, old[i].LogicalID)
 		if !c.pending[i].Remnant && slices.ContainsFunc(importers, func(u resolver.ExportUser) bool { return !u.Weak() && u.Export.Protects(path) }) {
 			old[i].DeleteFirst = false
@@ -301,7 +302,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
 	file.Plan = withWaits(file.Plan, c.stack.Name, c.req.Waits)
-	c.plan.releaseKeysFirst()
+	c.plan.releaseKeptKeys()
 	c.plan.showEmptying(entriesIn(ws.Persisted, c.pending))
 	var early diag.Diagnostics
 	if err := ofReaders.judge(ctx, c.at, readStack{Stack: c.plan, users: readers}, &early); err != nil {

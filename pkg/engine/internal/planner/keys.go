@@ -139,28 +139,14 @@ func keyNames(rec *state.Record, key *state.Resource) []string {
 	return names
 }
 
-// releaseKeysFirst turns the deletes of the kept keys into releases, which precede the removal of the data. A run that fails between
-// the two then leaves no key in the state whose user has gone from it.
-func (p *Stack) releaseKeysFirst() {
-	ops := p.file.Plan.Operations
-	for i := range ops {
-		key := &ops[i]
-		if p.keys.kept[key.PhysicalID] == "" || key.Phase != plan.PhaseCleanup || !resourcetype.IsEncryptionKey(key.Type) {
-			continue
-		}
-
-		before := key.DependsOn
-		key.Action = plan.ActionForget
-		key.Retain = true
-		key.DependsOn = nil
-		for j, op := range ops {
-			isData := op.Phase == plan.PhaseCleanup && !resourcetype.IsEncryptionKey(op.Type) && op.LogicalID == p.keys.kept[key.PhysicalID]
-			switch {
-			case slices.Contains(op.DependsOn, key.ID): // It keeps its place after the users of the key.
-				ops[j].DependsOn = collections.SortUnique(slices.Concat(op.DependsOn, before))
-			case isData:
-				ops[j].DependsOn = append(slices.Clone(op.DependsOn), key.ID)
-			}
+// releaseKeptKeys turns the deletes of the kept keys into releases. Each keeps its place after the removal of its data, so a run that stops
+// between the two leaves no data in the state without its key. Package keyusers keeps a later run from deleting that key.
+func (p *Stack) releaseKeptKeys() {
+	for i := range p.file.Plan.Operations {
+		op := &p.file.Plan.Operations[i]
+		if p.keys.kept[op.PhysicalID] != "" && isCleanup(*op) && resourcetype.IsEncryptionKey(op.Type) {
+			op.Action = plan.ActionForget
+			op.Retain = true
 		}
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -38,6 +38,7 @@ type DueMoves struct {
 	// Uses has what the app shows about the entries of the request's stacks, where that is new to the state bucket.
 	Uses []moves.Use
 }
+
 // MovePlan has the moves of a deployment, or why they can't be made.
 type MovePlan struct {
 	Moves   []Move

@@ -6,12 +6,14 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/operation"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
 )
 
@@ -62,6 +64,39 @@ func (c *comparison) addRelease(change diff.Change) {
 // finishesRelease reports whether an operation releases a store that is on the cleanup list.
 func finishesRelease(op plan.Operation) bool {
 	return op.Action == plan.ActionForget && op.Role().Old && planrisk.IsStore(op.Type)
+}
+
+// KeepsData reports whether an app loses data if it gets a new resource of a type in place of the one that it has: a store or a key.
+func KeepsData(typeName string) bool {
+	return planrisk.IsStore(typeName) || resourcetype.IsEncryptionKey(typeName)
+}
+
+// releaseDataLast makes the releases of a destroy's stores and keys wait for every delete that need not follow one of them. If the destroy
+// fails or is stopped before that, the stack still has its data, and a deploy of the same app uses it.
+func releaseDataLast(p plan.Plan) {
+	var releases []string
+	for _, op := range p.Operations {
+		if op.Action == plan.ActionForget && KeepsData(op.Type) {
+			releases = append(releases, op.ID)
+		}
+	}
+	following := p.WithDependents(releases)
+
+	var deletes []string
+	for _, op := range p.Operations {
+		if op.Action == plan.ActionDelete && !following[op.ID] {
+			deletes = append(deletes, op.ID)
+		}
+	}
+
+	// Only one release waits for the deletes, and each other waits for the one before it, so that the plan grows with the sum of both.
+	for i, op := range p.Operations {
+		followsRelease := slices.ContainsFunc(op.DependsOn, func(id string) bool { return following[id] })
+		if following[op.ID] && !followsRelease && len(deletes) > 0 {
+			p.Operations[i].DependsOn = collections.SortUnique(slices.Concat(op.DependsOn, deletes))
+			deletes = []string{op.ID}
+		}
+	}
 }
 
 // skipTakenOver keeps a deploy from using a retained store again that has another owner by now.

@@ -112,8 +112,7 @@ var (
 
 // The run of a nested stack is part of an automatic rollback, or reverts a part of what its deployment has judged.
 var ofReplay = phase[*planning]{
-	{code: codes.Unfinished, in: rollback, except: []situations{ownRun | inNested}, judge: pure((*planning).checkRollbackTarget)},
-	{code: codes.DataDeleted, in: rollback, except: []situations{ownRun | inNested}, judge: pure((*planning).checkDeletedData)},
+	{code: codes.DataDeleted, in: rollback, except: []situations{ownRun | inNested}, judge: (*planning).checkObstacles},
 }
 
 // This rule comes after all reads of a stack's plan.
@@ -169,6 +168,7 @@ var (
 		{code: "live_values_unread", in: deploy | rollback | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfUnreadValues)},
 	}
 	ofPlans = phase[*deployment]{
+		{code: codes.DataDeleted, in: rollback | inDeployment | outermost, judge: (*deployment).checkStoresReturnedTo},
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "api_not_deployed", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfUnservedRoutes)},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
@@ -187,7 +188,10 @@ func (c *planning) planDestroy(ctx context.Context) error {
 	if err := c.retainKeys(ctx, p.View.Changes); err != nil {
 		return err
 	}
-	p.releaseKeysFirst()
+	p.releaseKeptKeys()
+	if !nested.DestroysInRollback(c.req) { // What such a destroy retains becomes an orphan, which the next deploy uses again.
+		releaseDataLast(p.file.Plan)
+	}
 	if err := c.spareForeign(ctx); err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
@@ -164,37 +163,6 @@ func noRollbackWarning(address string) diag.Diagnostic {
 		Severity: diag.Warning, Code: codes.Unfinished, Summary: "if this deploy fails, it is not rolled back",
 		Detail: address + " is unfinished or failing, so a rollback would return to a version that has never been stable",
 	}
-}
-
-// checkRollbackTarget refuses a rollback that would end on a version which has never been stable.
-func (c *planning) checkRollbackTarget() (diags diag.Diagnostics) {
-	targets := workingstate.Restored(*c.plan.file.Replay)
-	for _, id := range slices.Sorted(maps.Keys(targets)) {
-		if unfinished.Of(targets[id]) == nil {
-			continue
-		}
-		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: id, Summary: "the rollback would return to a version that has never been stable",
-			Detail: "the resource was unfinished or failing before the oldest deploy that can be rolled back",
-		}.WithNext("Run ", diag.Slipway("deploy").On(addrs.Outermost(c.stack.StackRef)), " with the version of the app that you want."))
-	}
-	return diags
-}
-
-// checkDeletedData refuses a rollback after the cleanup of a reverted deploy has deleted a stateful resource. The rollback would point the
-// app at that resource, and delete the one that it uses now.
-func (c *planning) checkDeletedData() (diags diag.Diagnostics) {
-	for _, gone := range c.plan.file.Replay.CleanedUp {
-		if !planrisk.IsStore(gone.Type) {
-			continue
-		}
-
-		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: gone.LogicalID, Summary: "the rollback would return to a version whose data has been deleted",
-			Detail: "the deploy had made all its changes, and its cleanup has deleted " + gone.LogicalID,
-		}.WithNext("Run ", diag.Slipway("deploy").On(addrs.Outermost(c.stack.StackRef)), " with the version of the app that you want."))
-	}
-	return diags
 }
 
 // warnOfRepairs warns of each update that overwrites what may be a repair by hand of an unfinished resource. That is not shown as drift,

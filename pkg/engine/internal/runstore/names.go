@@ -28,6 +28,12 @@ func ChildRunID(parent, stack string, ref addrs.StackRef) string {
 	return stamp + "-" + Digest(parent, stack, ref.Account, ref.Region)[:8]
 }
 
+// SameDeployment reports whether two runs belong to one deployment, whose runs share the timestamp in their IDs.
+func SameDeployment(runID, other string) bool {
+	stamp, _, _ := strings.Cut(runID, "-")
+	return strings.HasPrefix(other, stamp+"-")
+}
+
 // IdempotencyToken returns the client token of one attempt at an operation. Every repeat of that attempt gets the same token.
 func IdempotencyToken[A ~string](runID, opID string, action A, attempt int) string {
 	return "slipway-" + Digest(runID, opID, string(action), fmt.Sprint(attempt))[:48]

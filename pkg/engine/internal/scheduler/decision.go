@@ -4,18 +4,13 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/ending"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
-
-// cutShort returns the cancellation that ended a run early, or nil if the run did all of its work.
-func cutShort(ctx context.Context, objects objectstore.Store, h runlog.Header) (*Cancellation, error) {
-	last, err := lastDecision(ctx, objects, h)
-	return last.Cancelled, err
-}
 
 // lastDecision returns the latest decision of a run, or the zero Decision if there is none.
 func lastDecision(ctx context.Context, objects objectstore.Store, h runlog.Header) (last Decision, err error) {
@@ -26,10 +21,15 @@ func lastDecision(ctx context.Context, objects objectstore.Store, h runlog.Heade
 	return last.withBackgroundSave(h), err
 }
 
-// WorkDone reports whether a run has no work left except to close.
-func WorkDone(ctx context.Context, objects objectstore.Store, h runlog.Header) (bool, error) {
+// ProgressOf returns what the latest decision of a run says about its end.
+func ProgressOf(ctx context.Context, objects objectstore.Store, h runlog.Header) (ending.Progress, error) {
 	last, err := lastDecision(ctx, objects, h)
-	return last.Step.Kind == step.Done, err
+
+	progress := ending.Progress{Done: last.Step.Kind == step.Done, Saved: last.Folded}
+	if last.Cancelled != nil {
+		progress.Cancelled = last.Cancelled.Failure()
+	}
+	return progress, err
 }
 
 // HistoryOf returns the estimated number of events that a run has added to the history of its current execution.

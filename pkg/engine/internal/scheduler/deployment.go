@@ -52,7 +52,7 @@ type deploymentCache struct {
 func (t *DeploymentTurn) cache() *deploymentCache {
 	cached, ok := t.Work.(*deploymentCache)
 	if !ok {
-		cached = &deploymentCache{byID: operationsByID(t.Current()), order: plan.NewOrder(t.Current()), users: runstore.FirstUsers(t.Request.Stacks)}
+		cached = &deploymentCache{byID: t.Current().ByID(), order: plan.NewOrder(t.Current()), users: runstore.FirstUsers(t.Request.Stacks)}
 		t.Work = cached
 	}
 	return cached

@@ -1,5 +1,5 @@
-// Package scheduler decides what a run does next, and finishes the run when no work is left. Package plan computes which operations are
-// ready, package executor executes them, and package run stores each decision and returns it to the state machine.
+// Package scheduler decides what a run does next. Package plan computes which operations are ready, package executor executes them, and
+// package run stores each decision and returns it to the state machine. Package ending takes over when no work is left.
 //
 // # Terms
 //
@@ -26,6 +26,5 @@
 //   - waits.go, polling.go and notifier.go: how long waits and slices last, and how a waiting run is woken.
 //   - strikes.go, throttling.go and cancellation.go: functions that crash or are throttled, and cancelled runs.
 //   - stack_stop.go: when a run is stopping, and how a failure reaches the other nested stacks.
-//   - save.go and save_*.go: when and how the state is saved.
-//   - close.go and close_*.go: the outputs, exports, rollback journal and result of a finished run.
+//   - save_background.go and save_final.go: the saves that overlap with a wave, or anticipate the end of the run.
 package scheduler

@@ -28,7 +28,7 @@ import (
 type StackTurn struct {
 	*Turn
 	Journal workingstate.Journal
-	Writer  StateWriter
+	Writer  workingstate.Writer
 	Nested  Nested
 	// Queue is nil if the run needs no capacity.
 	Queue Queue
@@ -80,7 +80,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if err := s.begin(ctx); err != nil {
 		return step.Step{}, err
 	}
-	if err := s.Writer.confirmLock(ctx, s.working, s.Header); err != nil {
+	if err := s.Writer.ConfirmLock(ctx, s.working, s.Header); err != nil {
 		return step.Step{}, err
 	}
 	if s.Number == 1 {
@@ -91,8 +91,8 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 		s.working.RememberUnstable(s.File.Journaled)
 		s.working.RecordReuses(s.Header.RunID, s.File.Orphans)
 		s.working.InheritStale(s.Request.Stacks[0].RecreatedByParent())
-		recordCrossStack(s.working, s.Request, s.File)
-		if err := recordGroup(s.working, s.Request, s.File); err != nil {
+		s.File.RecordCrossStack(s.working, s.Request)
+		if err := s.File.RecordGroup(s.working, s.Request); err != nil {
 			return step.Step{}, err
 		}
 	}
@@ -286,7 +286,7 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 // reportConflicts warns about the resources whose entries in the state another tool changed during the run.
 func (s *StackTurn) reportConflicts(ctx context.Context) {
 	for _, id := range s.working.Conflicts {
-		d := conflictWarning(s.Header.Stack, id)
+		d := workingstate.ConflictWarning(s.Header.Stack, id)
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
 		ev.ID = runlog.EventID(s.Number, "conflict."+id, runlog.Warned, 0)

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -17,7 +18,7 @@ import (
 func (s *StackTurn) refreshAttributes(ctx context.Context, finished []runlog.Op) error {
 	stale := map[string][]string{}
 	for _, op := range finished {
-		if !changed(op) {
+		if !workingstate.HasChanged(op) {
 			continue
 		}
 		for _, id := range s.File.Dependencies[op.LogicalID] {

@@ -49,19 +49,16 @@ func (s *StackTurn) begin(ctx context.Context) error {
 			return nil
 		}
 	}
-	s.stackCache = &stackCache{byID: operationsByID(s.File.Plan), order: plan.NewOrder(s.Current()), withSecrets: map[string]bool{}}
+	s.stackCache = &stackCache{byID: s.File.Plan.ByID(), order: plan.NewOrder(s.Current()), withSecrets: map[string]bool{}}
 	s.Work = s.stackCache
 	if s.Undo != nil {
-		maps.Copy(s.byID, operationsByID(*s.Undo))
+		maps.Copy(s.byID, s.Undo.ByID())
 	}
 	s.attached = attachedTo(s.byID)
 	var err error
-	if s.working, err = workingstate.Load(ctx, s.States.Of(s.Header.State())); err != nil {
+	if s.working, err = s.File.LoadWorking(ctx, s.States.Of(s.Header.State())); err != nil {
 		return err
 	}
-	s.File.Identity.Begin(s.working)
-	s.File.BeginAssets(s.working)
-	s.File.BeginAPIs(s.working)
 	s.working.Results.Begin(s.Last.Folded)
 	s.Recent = slices.Collect(maps.Values(s.Ops))
 	s.update(s.Recent)
@@ -73,7 +70,7 @@ func (s *StackTurn) begin(ctx context.Context) error {
 
 // switchToRollback makes the rollback's plan the current one.
 func (c *stackCache) switchToRollback(undo plan.Plan) {
-	maps.Copy(c.byID, operationsByID(undo))
+	maps.Copy(c.byID, undo.ByID())
 	c.order = plan.NewOrder(undo)
 	c.attached = attachedTo(c.byID)
 	c.policies = nil

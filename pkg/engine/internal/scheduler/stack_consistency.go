@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -19,17 +19,6 @@ import (
 
 // AWS is eventually consistent, so what a deployment has written determines which errors are retried (writesBefore), and how long an
 // operation that runs code is delayed (policyBefore). A retry costs nothing unless a call fails, so it counts more writes than the delay.
-
-func laterWrites(a, b provider.Writes) provider.Writes {
-	return provider.Writes{Resource: later(a.Resource, b.Resource), Access: later(a.Access, b.Access)}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
 
 // NotBefore implements plan.Delays. It returns when an operation may run code under the IAM policies that this deployment has written.
 func (s *StackTurn) NotBefore(planned plan.Operation) time.Time {
@@ -50,14 +39,14 @@ func (s *StackTurn) reportPolicyDelay(ctx context.Context, next plan.Wave) {
 }
 
 func (s *StackTurn) policyBefore(planned plan.Operation) time.Time {
-	return later(s.Header.PolicyWritten, s.policyWrite(planned.ID))
+	return clock.Later(s.Header.PolicyWritten, s.policyWrite(planned.ID))
 }
 
 // inheritWrites returns the header of a stack's run with the writes of the stacks that it depends on.
 func (t *DeploymentTurn) inheritWrites(planned plan.Operation, child runlog.Header) runlog.Header {
 	for _, d := range planned.DependsOn {
-		child.PolicyWritten = later(child.PolicyWritten, t.Ops[d].PolicyWritten)
-		child.Writes = laterWrites(child.Writes, t.Ops[d].Writes)
+		child.PolicyWritten = clock.Later(child.PolicyWritten, t.Ops[d].PolicyWritten)
+		child.Writes = child.Writes.Later(t.Ops[d].Writes)
 	}
 	return child
 }
@@ -75,38 +64,6 @@ func (t *DeploymentTurn) passWrites(ctx context.Context, planned plan.Operation,
 	return nil // Another invocation of this turn has started the run.
 }
 
-// policyWritten returns when an operation changed the permissions of a role, or the zero time if it did not.
-func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
-	permissions := func(entry runlog.Entry) (kept [5]any) {
-		if r := runstore.Resource(entry); r != nil {
-			for i, name := range []string{"Policies", "ManagedPolicyArns", "PermissionsBoundary", "PolicyDocument", "Roles"} {
-				kept[i] = r.Properties[name]
-			}
-		}
-		return kept
-	}
-	if !planned.HoldsPolicy() || !changed(op) || planned.Action == plan.ActionDelete {
-		return op.PolicyWritten
-	}
-	if planned.Action == plan.ActionUpdate && reflect.DeepEqual(permissions(op.Before), permissions(op.After)) {
-		return time.Time{}
-	}
-	return op.FinishedAt
-}
-
-// writesOf returns what an operation has written. For a nested stack, those are the writes of its run.
-func writesOf(op runlog.Op) provider.Writes {
-	switch {
-	case op.Kind != plan.KindResource || !changed(op):
-		return provider.Writes{}
-	case op.ChildRun != "":
-		return op.Writes
-	case runstore.GrantsAccess(op.Type):
-		return provider.Writes{Resource: op.FinishedAt, Access: op.FinishedAt}
-	}
-	return provider.Writes{Resource: op.FinishedAt}
-}
-
 // writesBefore returns the writes that may explain an operation's error: those to its direct dependencies, those to any role, key or policy
 // of this run, and those of the stacks that this one depends on or is nested in. Many templates don't order a resource after the policy
 // that it needs, so a write that is in flight counts too.
@@ -114,11 +71,11 @@ func (s *StackTurn) writesBefore(planned plan.Operation) provider.Writes {
 	access := s.accessWrites()
 	at := access.latest
 	if slices.ContainsFunc(access.underWay[planned.Phase], func(id string) bool { return id != planned.ID }) {
-		at = later(at, s.Now())
+		at = clock.Later(at, s.Now())
 	}
-	w := laterWrites(s.Header.Writes, provider.Writes{Resource: at, Access: at})
+	w := s.Header.Writes.Later(provider.Writes{Resource: at, Access: at})
 	for _, d := range predecessors(s.byID[planned.ID]) {
-		w = laterWrites(w, writesOf(s.Ops[d]))
+		w = w.Later(workingstate.WritesOf(s.Ops[d]))
 	}
 	return w
 }
@@ -150,7 +107,7 @@ func (s *StackTurn) accessWrites() *accessWrites {
 		planned := s.byID[id]
 		switch op, begun := s.Ops[id]; {
 		case op.Status.Ended():
-			s.access.latest = later(s.access.latest, writesOf(op).Access)
+			s.access.latest = clock.Later(s.access.latest, workingstate.WritesOf(op).Access)
 		case resourcetype.IsStack(planned.Type):
 		case begun, !slices.ContainsFunc(planned.DependsOn, unfinished):
 			s.access.underWay[planned.Phase] = append(s.access.underWay[planned.Phase], id)
@@ -172,9 +129,9 @@ func (s *StackTurn) policyWrite(id string) time.Time {
 	var at time.Time
 	for _, d := range predecessors(s.byID[id]) {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
-			at = later(at, policyWritten(s.byID[writer], s.Ops[writer]))
+			at = clock.Later(at, workingstate.PolicyWritten(s.byID[writer], s.Ops[writer]))
 		}
-		at = later(at, s.policyWrite(d))
+		at = clock.Later(at, s.policyWrite(d))
 	}
 	s.policies[id] = at
 	return at
@@ -198,8 +155,3 @@ func attachedTo(byID map[string]plan.Operation) map[string][]string {
 
 // predecessors returns the operations that one waits for. A revert waits for those of its dependencies even if they fail.
 func predecessors(op plan.Operation) []string { return slices.Concat(op.DependsOn, op.After) }
-
-// changed reports whether an operation has succeeded and changed a resource.
-func changed(op runlog.Op) bool {
-	return op.Status == runlog.OpSucceeded && !runstore.Unchanged(op) && op.Action != plan.ActionRecord
-}

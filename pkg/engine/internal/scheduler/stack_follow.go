@@ -8,14 +8,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
-	"github.com/slipway-cdk/slipway/pkg/resource/operation"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Old properties don't always bring back old attributes. A recreated resource may have another ID, and a table whose stream is enabled again
@@ -30,10 +29,10 @@ func (s *StackTurn) follow(planned plan.Operation, in *runstore.OperationInput, 
 		for _, undo := range s.rollbackOf(id) {
 			op := s.Ops[undo]
 			now := s.working.Record.Resources[id]
-			if now == nil || !writesInRollback(op) {
+			if now == nil || !workingstate.WritesInRollback(op) {
 				continue
 			}
-			followed := withSuccessor(in.Properties, returnedTo(op, s.Ops), now)
+			followed := withSuccessor(in.Properties, workingstate.ReturnedTo(op, s.Ops), now)
 			if op.Action == plan.ActionUpdate && planned.Action == plan.ActionUpdate && s.needsReplacement(planned.Type, in.Properties, followed) {
 				continue // No plan has shown that replacement.
 			}
@@ -68,21 +67,6 @@ func (s *StackTurn) needsReplacement(typeName string, from, to map[string]any) b
 	t, _ := s.File.Facts.Types.Lookup(typeName)
 	action, _ := diff.Reassess(t, typeName, from, to)
 	return action == diff.ActionReplace
-}
-
-// writesInRollback reports whether an operation of a rollback has updated or created a resource.
-func writesInRollback(op runlog.Op) bool {
-	removes := op.Action == plan.ActionDelete || op.Action == plan.ActionForget
-	return op.Role().Undo && changed(op) && !removes
-}
-
-// returnedTo returns the entry that an operation of a rollback was meant to bring back. It has the values that the readers know.
-func returnedTo(op runlog.Op, ops map[string]runlog.Op) *state.Resource {
-	id, _ := operation.CutUndo(op.OpID)
-	if undone, reverts := ops[id]; reverts {
-		return runstore.Resource(undone.Before)
-	}
-	return runstore.Resource(op.Before)
 }
 
 // withSuccessor replaces the ID and the attributes of one entry with those of another. was may be nil.

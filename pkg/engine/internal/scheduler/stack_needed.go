@@ -35,7 +35,7 @@ func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, cu
 		return false, nil
 	}
 	if destroys {
-		addRetainedAsOrphans(s.File, s.Ops, s.working)
+		s.File.AddRetainedAsOrphans(s.Ops, s.working)
 	}
 	orphans := s.working.Record.Orphans
 	if isStack {

@@ -120,7 +120,7 @@ func (s *StackTurn) actionForGone(planned plan.Operation) plan.Action {
 	}
 	for _, id := range s.File.Dependencies[planned.LogicalID] {
 		switch op := s.Ops[id]; {
-		case op.Action == plan.ActionReplace && changed(op), len(op.Recreated) > 0, changed(s.Ops[operation.FirstID(id)]):
+		case op.Action == plan.ActionReplace && workingstate.HasChanged(op), len(op.Recreated) > 0, workingstate.HasChanged(s.Ops[operation.FirstID(id)]):
 			return plan.ActionReplace
 		case op.Action == plan.ActionCreate:
 			action = plan.ActionCreate

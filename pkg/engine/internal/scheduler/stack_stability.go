@@ -52,7 +52,7 @@ func (s *StackTurn) judgeRollback() map[stability.Node]bool {
 	}
 	rollback := stability.Alone(provider.WaitDefault, stack, recorded, s.File.Dependencies)
 	// A nested stack rolls itself back before its parent plans any delete. In the other rollbacks, the parent asks for the wait.
-	rollback.CannotPostpone = s.Undo != nil && isNested(s.Header)
+	rollback.CannotPostpone = s.Undo != nil && s.Header.IsNested()
 	return rollback.Decide().Await
 }
 

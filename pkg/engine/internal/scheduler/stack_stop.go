@@ -25,19 +25,16 @@ const failureGrace = 3 * time.Second
 // StopKeys returns the keys of the objects that stop a run, unless it follows the runs of nested stacks.
 func StopKeys(h runlog.Header) []string {
 	keys := runstore.CancelKeys(h.RunID, h.Root)
-	if isNested(h) && h.Command == runlog.CommandDeploy && h.Phase != plan.PhaseRollback {
+	if h.IsNested() && h.Command == runlog.CommandDeploy && h.Phase != plan.PhaseRollback {
 		keys = append(keys, runstore.FailedKey(h.RunID, h.Root, h.Stack))
 	}
 	return keys
 }
 
-// isNested reports whether a run is that of a nested stack.
-func isNested(h runlog.Header) bool { return h.Stack.Name != state.OutermostStack(h.Stack.Name) }
-
 // sharedFailureKey returns the key of the Failed document if other runs of the same outermost stack are open, and otherwise "".
 func (s *StackTurn) sharedFailureKey() string {
 	hasChildren := slices.ContainsFunc(s.Unended(), func(id string) bool { return s.Ops[id].ChildRun != "" })
-	if !s.rollsBackFailures() || (!hasChildren && !isNested(s.Header)) {
+	if !s.rollsBackFailures() || (!hasChildren && !s.Header.IsNested()) {
 		return ""
 	}
 	return runstore.FailedKey(s.Header.RunID, s.Header.Root, s.Header.Stack)
@@ -46,7 +43,7 @@ func (s *StackTurn) sharedFailureKey() string {
 // followOtherRuns is followNested, and also reads whether one of the other runs of the outermost stack has failed.
 func (s *StackTurn) followOtherRuns(ctx context.Context) ([]step.Item, error) {
 	key := s.sharedFailureKey()
-	if key != "" && !isNested(s.Header) { // A nested stack's turn has prefetched it.
+	if key != "" && !s.Header.IsNested() { // A nested stack's turn has prefetched it.
 		ctx = ahead.Read(ctx, s.Objects, key)
 	}
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/operation"
@@ -31,7 +32,7 @@ func (s *StackTurn) keepForUnfinished(ctx context.Context, planned plan.Operatio
 	if user == "" {
 		return false, nil
 	}
-	if slices.Contains(unfinishedStacks(s.Ops), user) {
+	if slices.Contains(workingstate.UnfinishedStacks(s.Ops), user) {
 		return true, s.failUnsent(ctx, planned, codes.NestedStackUsesIt, planned.LogicalID+": the nested stack "+user+" was not rolled back, and may still use it")
 	}
 
@@ -65,22 +66,10 @@ func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
 // unreverted returns the sorted logical IDs of the unfinished resources and nested stacks whose revert has failed or was skipped. It is
 // never nil.
 func (s *StackTurn) unreverted() []string {
-	ids := unfinishedStacks(s.Ops)
+	ids := workingstate.UnfinishedStacks(s.Ops)
 	for id, op := range s.Ops {
 		notReverted := operation.RoleOf(id).Undo && op.Status.Ended() && op.Status != runlog.OpSucceeded
 		if notReverted && unfinished.Of(s.working.Record.Resources[op.LogicalID]) != nil {
-			ids = append(ids, op.LogicalID)
-		}
-	}
-	slices.Sort(ids)
-	return ids
-}
-
-// unfinishedStacks returns the sorted logical IDs of the nested stacks that have failed without reverting their changes. It is never nil.
-func unfinishedStacks(ops map[string]runlog.Op) []string {
-	ids := []string{}
-	for _, op := range ops {
-		if runstore.NestedUnfinished(op) {
 			ids = append(ids, op.LogicalID)
 		}
 	}

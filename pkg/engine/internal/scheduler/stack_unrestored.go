@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -37,7 +38,7 @@ func (s *StackTurn) keepForUnrestored(ctx context.Context, planned plan.Operatio
 		return false, err
 	}
 	if nested.DestroysInRollback(s.Request) {
-		addRetainedAsOrphans(s.File, s.Ops, s.working)
+		s.File.AddRetainedAsOrphans(s.Ops, s.working)
 	}
 
 	for _, left := range values {
@@ -67,7 +68,7 @@ func refersTo(value any, r *state.Resource, orphans []state.Orphan) bool {
 func (s *StackTurn) leftValues(ctx context.Context) ([]leftValue, error) {
 	if s.unrestored == nil {
 		s.unrestored = map[string][]leftValue{}
-		for h := s.Header; isNested(h) && h.Parent != ""; {
+		for h := s.Header; h.IsNested() && h.Parent != ""; {
 			var err error
 			if h, err = s.Runs.Header(ctx, h.Parent); err != nil {
 				return nil, err
@@ -108,9 +109,9 @@ func (s *StackTurn) unrestoredBy(ctx context.Context, runID string, ops map[stri
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		var found []leftValue
 		switch op := ops[id]; {
-		case op.ChildRun != "" && (op.Status == runlog.OpFailed || leftUnrestored(op)): // A nested stack that fails rolls itself back.
+		case op.ChildRun != "" && (op.Status == runlog.OpFailed || workingstate.LeftUnrestored(op)): // A nested stack that fails rolls itself back.
 			found, err = s.unrestoredIn(ctx, op.ChildRun)
-		case leftUnrestored(op):
+		case workingstate.LeftUnrestored(op):
 			found, err = s.revertedValues(ctx, runID, op)
 		}
 		if err != nil {

@@ -321,15 +321,6 @@ func (t *Turn) Held(mayRollBack bool) bool {
 	return mayRollBack
 }
 
-// operationsByID indexes the operations of a plan by ID.
-func operationsByID(p plan.Plan) map[string]plan.Operation {
-	byID := make(map[string]plan.Operation, len(p.Operations))
-	for _, op := range p.Operations {
-		byID[op.ID] = op
-	}
-	return byID
-}
-
 // waveItem returns the item that represents an operation in the state machine.
 func waveItem(op plan.Operation) step.Item {
 	return step.Item{Kind: op.Kind, Op: op.ID, LogicalID: op.LogicalID, Type: op.Type, Action: op.Action}

@@ -42,6 +42,10 @@ func (st *Stack) RequireImportable(ctx context.Context, entries map[string]*stat
 		}
 	}
 	touches := func(op state.CompletedOperation) bool {
+		if op.ChangeType == state.ChangeDelete && !op.DeletedFirst {
+			return false // No rollback reverts a removal by the cleanup, so the import is the way back to a released store.
+		}
+
 		creates := op.PreviousState == nil || op.DeletedFirst || op.PreviousState.PhysicalID != op.PhysicalID
 		return entries[op.LogicalID] != nil || (creates && (needed[op.LogicalID] || resourcetype.IsStack(op.ResourceType)))
 	}

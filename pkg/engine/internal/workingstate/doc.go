@@ -1,7 +1,6 @@
 // Package workingstate holds the state of one stack in memory while a run changes it. It applies the results of operations, merges them
 // with what another tool has written in the meantime, and saves the state and its sidecar. It also maintains the rollback journal, and
-// decides what happens to orphans. Package state defines the stored files. The callers decide which operations to run, when to save, and
-// whether they still hold the lock.
+// decides what happens to orphans. Package state defines the stored files. The callers decide which operations to run.
 //
 // # Terms
 //
@@ -19,6 +18,7 @@
 // # Files
 //
 //   - state.go: State, Load and Save. unmatched.go handles a state that the sidecar does not describe.
+//   - writer.go: when a run saves its state, and how it makes sure that it still may.
 //   - apply.go, results.go: how one result changes the state, and which results have been applied.
 //   - attributes.go: the attributes that a write records.
 //   - merge.go, live.go: ApplyResults, conflicts with another tool, and the reads from AWS that resolve them.

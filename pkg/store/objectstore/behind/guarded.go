@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -108,7 +109,7 @@ func (s *writer) readCached(key string, age time.Duration) (k cachedObject, ok b
 	case Sign:
 		// A Sign is a signal that another process may send to a run. Assume that there is none if a recent read found none. Assume the same if
 		// the run was just created, because no other process knows of it yet.
-		return cachedObject{absent: true}, !s.written[key] && s.wall().Sub(later(s.signalReadAt[key], s.runCreatedAt[of])) < briefCacheTTL
+		return cachedObject{absent: true}, !s.written[key] && s.wall().Sub(clock.Later(s.signalReadAt[key], s.runCreatedAt[of])) < briefCacheTTL
 	case Lock, Guarded:
 		g := s.guardOf(of)
 		switch {
@@ -136,7 +137,7 @@ func (s *writer) refreshSign(ctx context.Context, key string) {
 
 	s.mu.Lock()
 	asked := s.wall()
-	due := !s.refreshing[key] && asked.Sub(later(s.signalReadAt[key], s.runCreatedAt[run])) >= briefCacheTTL/2
+	due := !s.refreshing[key] && asked.Sub(clock.Later(s.signalReadAt[key], s.runCreatedAt[run])) >= briefCacheTTL/2
 	if due {
 		s.refreshing[key] = true
 	}
@@ -169,7 +170,7 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 		if err == nil {
 			s.written[key] = true
 		} else {
-			s.signalReadAt[key] = later(s.signalReadAt[key], asked)
+			s.signalReadAt[key] = clock.Later(s.signalReadAt[key], asked)
 		}
 	case Lock:
 		g := s.guards[of]
@@ -183,7 +184,7 @@ func (s *writer) cacheRead(key string, asked time.Time, o *objectstore.Object, e
 			delete(s.owned, key)
 			return
 		}
-		g.seen = later(g.seen, asked)
+		g.seen = clock.Later(g.seen, asked)
 		o.ETag = s.owned[key].tag
 	case Guarded:
 		k := cachedObject{absent: err != nil, requestedAt: asked}
@@ -228,13 +229,6 @@ func (s *writer) Unreleased(since time.Time) map[string]error {
 		}
 	}
 	return errs
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // renewed updates the cached copy of a lock file when this process extends the lock. It reports whether an earlier write of the lock file
