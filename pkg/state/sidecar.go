@@ -177,6 +177,13 @@ func (s *Store) LoadSidecar(ctx context.Context, stack, region string) (*Sidecar
 	return c, obj.ETag, nil
 }
 
+// DamagedExtension returns the *DamagedError for an optional key of a stack's sidecar whose reader can't do without its value. afterwards
+// says what to do once the key has been removed.
+func (s *Store) DamagedExtension(stack, region, key, afterwards string) error {
+	damaged := damagedFile("sidecar", stack, fmt.Errorf("the value of its key %s is not valid", key))
+	return atKey(damaged, s.SidecarKey(stack, region), "If there is none, remove that key from the object. "+afterwards)
+}
+
 // SidecarETag returns the ETag of a stack's sidecar without decoding it, so that a damaged one can be deleted.
 func (s *Store) SidecarETag(ctx context.Context, stack, region string) (string, error) {
 	obj, err := s.Objects.Get(ctx, s.SidecarKey(stack, region))

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // ownVersion is the format version of four files: the sidecar, the rollback journal, the exports index and the deployments index.
@@ -35,7 +36,7 @@ func versioned(data []byte, into json.Unmarshaler, version *int, file, stack, ve
 	if _, explained := errors.AsType[*DamagedError](malformed); explained || malformed == nil {
 		return malformed
 	}
-	return damagedFile(file, stack, malformed)
+	return damagedFile(file, stack, errors.New(format.Explain(data, malformed)))
 }
 
 func damagedFile(file, stack string, err error) error {

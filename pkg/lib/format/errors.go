@@ -67,23 +67,29 @@ func IsRefused(err error) bool {
 	return errors.As(err, &newer) || errors.As(err, &broken)
 }
 
-// damaged converts a JSON decoding error to a DamagedError. The result says where the problem is, without quoting any value from the file.
+// damaged converts a JSON decoding error to a DamagedError.
 func damaged(file string, version int, body []byte, err error) error {
-	d := &DamagedError{File: file, Version: version}
+	return &DamagedError{File: file, Version: version, Reason: Explain(body, err)}
+}
+
+// Explain says where the decoding of body has failed with err. It names no Go type, and quotes no value from the file.
+func Explain(body []byte, err error) string {
 	var syntax *json.SyntaxError
 	var typeErr *json.UnmarshalTypeError
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		d.Reason = fmt.Sprintf("it ends after %d bytes, before it is complete", len(body))
+		return fmt.Sprintf("it ends after %d bytes, before it is complete", len(body))
 	case errors.As(err, &syntax):
-		d.Reason = fmt.Sprintf("at byte %d it is not JSON: %s", syntax.Offset, syntax.Error())
-	case errors.As(err, &typeErr) && typeErr.Field != "":
+		return fmt.Sprintf("at byte %d it is not JSON: %s", syntax.Offset, syntax.Error())
+	case errors.As(err, &typeErr):
+		place := "a value"
+		if typeErr.Field != "" {
+			place = "field " + typeErr.Field
+		}
 		found, _, _ := strings.Cut(typeErr.Value, " ")
-		d.Reason = fmt.Sprintf("field %s is of the kind %s and should be %s", typeErr.Field, found, kind(typeErr.Type))
-	default:
-		d.Reason = err.Error()
+		return fmt.Sprintf("%s is of the kind %s and should be %s", place, found, kind(typeErr.Type))
 	}
-	return d
+	return err.Error()
 }
 
 // kind returns the JSON type that corresponds to a Go type.

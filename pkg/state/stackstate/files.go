@@ -32,6 +32,11 @@ func (f Files) LockKey() string { return f.store.LockKey(f.Name, f.Region) }
 // JournalKey returns the key of the rollback journal.
 func (f Files) JournalKey() string { return f.store.JournalKey(f.Name, f.Region) }
 
+// DamagedExtension is state.Store.DamagedExtension for this stack.
+func (f Files) DamagedExtension(key, afterwards string) error {
+	return f.store.DamagedExtension(f.Name, f.Region, key, afterwards)
+}
+
 // QueuePrefix returns the key prefix of the lock's queue. The queue has one object for each run that waits for the lock.
 func (f Files) QueuePrefix() string { return f.store.QueuePrefix(f.Name, f.Region) }
 

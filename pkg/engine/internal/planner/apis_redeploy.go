@@ -109,7 +109,7 @@ func familiesBefore(p *Stack, stacks []request.Stack) map[string]bool {
 // planSnapshots reads what the stack's APIs serve, and lets each new deployment of a deployed stack wait for its changed routes.
 func (c *comparison) planSnapshots(context.Context) (err error) {
 	c.plan.file.APIs = c.req.Forecast.APIs[c.stack.Name]
-	if c.plan.snapshots, err = c.working.APISnapshots(); err != nil {
+	if c.plan.snapshots, err = c.working.APISnapshots(c.States.Of(c.stack.State())); err != nil {
 		return err
 	}
 	if c.plan.routeDigests, err = workingstate.RouteDigests(c.working.Persisted, c.working.Masked); err != nil || c.working.Persisted == nil {

@@ -12,17 +12,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
 // A deployment of API Gateway is a snapshot of its API's routes. Before a deploy changes routes, the sidecar of their stack records which
 // routes the present deployments have. Nothing has to clear that record: it stops to matter when a rollback restores the routes, or when
 // the API gets a new deployment, in whichever stack.
 
-// APISnapshots returns what the sidecar records about the deployments of each API, by the API's ID.
-func (ws *State) APISnapshots() (map[string]state.APISnapshot, error) {
+// APISnapshots returns what the sidecar records about the deployments of each API, by the API's ID. It refuses a damaged value, because a
+// deploy would then succeed while a stage serves outdated routes.
+func (ws *State) APISnapshots(files stackstate.Files) (map[string]state.APISnapshot, error) {
 	snapshots, err := ws.Sidecar.Extensions.APISnapshots.Read()
 	if err != nil {
-		return nil, fmt.Errorf("reading what the APIs of stack %s serve: %w", ws.Sidecar.StackName, err)
+		return nil, files.DamagedExtension("apiSnapshots", "If the stack has routes of API Gateway, then deploy with --recreate for their API's deployment.")
 	}
 	return snapshots, nil
 }

@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
@@ -12,16 +11,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/resend"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // A resource is stale from the moment when a resource that it refers to is recreated, until it has been written again. Every result passes
 // through noteStale, in a deploy, a rollback and a recovery. The sidecar keeps what a run leaves stale, and the next deploy plans it.
 
-func (ws *State) loadStale() error {
+// loadStale reads Stale from the sidecar. It refuses a damaged value, because nothing else says which resources have lost a link.
+func (ws *State) loadStale(files stackstate.Files) error {
 	stale, err := ws.Sidecar.Extensions.Stale.Read()
 	if err != nil {
-		return fmt.Errorf("reading the stale resources of stack %s: %w", ws.Sidecar.StackName, err)
+		return files.DamagedExtension("stale", "Then check that the resources which refer to a recreated one still work.")
 	}
 	ws.Stale = collections.Merge(stale)
 	return nil

@@ -125,7 +125,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 	ws.Cleanup = ws.Sidecar.Pending(ws.Persisted)
 	ws.adoptSuperseded()
 	ws.Record = CopyRecord(ws.Persisted, files.StackRef)
-	return ws, ws.loadStale()
+	return ws, nil
 }
 
 // persistedDigest returns the digest of Persisted.
@@ -153,7 +153,7 @@ func (ws *State) loadSidecar(ctx context.Context, files stackstate.Files) error 
 		ws.Sidecar = sidecar
 		ws.SidecarETag = etag
 	}
-	return nil
+	return ws.loadStale(files)
 }
 
 // CopyRecord returns a shallow copy of a state that has its own map of resources. If rec is nil it returns an empty state for ref.
