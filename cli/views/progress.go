@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/operation"
@@ -167,7 +168,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		if f := p.inFlight[keyOf(e)]; f != nil && f.message == retrying {
 			f.waiting = ""
 		}
-		return p.opLine(e, toneQuiet, present(e.Action)), p.verbose
+		return p.opLine(e, toneQuiet, present(ActionOf(e))), p.verbose
 	case runlog.OpProgress:
 		p.start(e)
 		f := p.inFlight[keyOf(e)]
@@ -178,29 +179,24 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 			f.message = retrying
 			f.waiting = p.opLine(e, toneWarn, "").detail
 		}
-		l = p.opLine(e, toneWarn, "retrying "+e.Action)
+		l = p.opLine(e, toneWarn, "retrying "+ActionOf(e))
 		if e.Error != nil && e.Message != "" {
 			l.detail = strings.TrimSuffix(l.detail, ".") + ". " + Clean(e.Message)
 		}
 		return l, true
 	case runlog.OpDone, runlog.AssetPublished:
 		p.end(e)
-		// This operation deleted the old resources inside a nested stack. Print only "cleaned up", because the nested stack's own progress
-		// lines already list each deleted resource.
-		if e.ChildRun != "" && operation.RoleOf(e.Subject()).CleansUp() {
-			return p.opLine(e, toneGood, "cleaned up"), true
-		}
-		return p.opLine(e, toneGood, past(e.Action)), true
+		return p.opLine(e, toneGood, past(ActionOf(e))), true
 	case runlog.OpFail, runlog.AssetFailed:
 		p.end(e)
 		if codes.IsStop(e.Code) {
 			if e.ChildRun != "" {
 				e.Error = nil // The nested stack has its own lines.
 			}
-			return p.opLine(e, toneWarn, e.Code+" "+e.Action), true
+			return p.opLine(e, toneWarn, e.Code+" "+ActionOf(e)), true
 		}
 		p.failures = append(p.failures, e)
-		l = p.opLine(e, toneBad, "FAILED "+cmp.Or(e.Action, "publish"))
+		l = p.opLine(e, toneBad, "FAILED "+cmp.Or(ActionOf(e), "publish"))
 		if repeatsNestedFailure(e, p.failures) {
 			l.detail = "a resource of the nested stack has failed"
 		}
@@ -255,7 +251,7 @@ func (p *progress) start(e runlog.Event) {
 	if p.inFlight[k] != nil || p.done[k] > 0 && e.Attempt <= p.done[k]-1 {
 		return
 	}
-	p.inFlight[k] = &activeOp{key: k, name: p.name(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
+	p.inFlight[k] = &activeOp{key: k, name: p.name(e), kind: Clean(e.ResourceType), verb: present(ActionOf(e)), since: e.Time}
 }
 
 func (p *progress) end(e runlog.Event) {
@@ -438,6 +434,19 @@ type line struct {
 	endsStack bool
 }
 
+// actionCleanup is what views call the delete of the old resources inside a nested stack. The nested stack's own lines list them.
+const actionCleanup = "cleanup"
+
+// ActionOf returns what views call the action of an event's operation.
+func ActionOf(e runlog.Event) string { return actionName(e.Subject(), e.ResourceType, e.Action) }
+
+func actionName(opID, typeName, action string) string {
+	if plan.IsNestedCleanup(opID, typeName) {
+		return actionCleanup
+	}
+	return action
+}
+
 // present and past return an action's participles, such as "creating" and "created".
 func present(action string) string { return conjugate(action, "ing") }
 func past(action string) string    { return conjugate(action, "ed") }
@@ -448,6 +457,8 @@ func conjugate(action, ending string) string {
 		return action[:len(action)-1] + ending
 	case "publish", "deploy", "destroy", "record", "add", "import", "export", "revert", "accept":
 		return action + ending
+	case actionCleanup:
+		return "clean" + ending + " up"
 	case "forget":
 		if ending == "ed" {
 			return "forgotten"

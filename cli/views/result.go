@@ -186,7 +186,7 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 		if e.Stack != "" && e.Type == runlog.OpFail {
 			name = Clean(stacks.Address(addrs.Resource{Stack: runlog.StackOf(e), LogicalID: e.LogicalID, Path: e.ConstructPath}))
 		}
-		s.Err.printWrapped("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
+		s.Err.printWrapped("  "+p.red("FAILED "+Clean(cmp.Or(ActionOf(e), "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
 			s.Err.printWrapped(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
 		}

@@ -320,7 +320,7 @@ func (s *Streams) operations(stack string, list []OperationDocument, withPropert
 		if s.Verbose && name != o.LogicalID {
 			name += " [" + o.LogicalID + "]"
 		}
-		rows = append(rows, []string{"  " + o.statusWord(), string(o.Action), name, took, o.Type, detail})
+		rows = append(rows, []string{"  " + o.statusWord(), actionName(o.Operation, o.Type, string(o.Action)), name, took, o.Type, detail})
 	}
 	if len(rows) > 0 {
 		s.table([]string{"  status", "action", "resource", "took", "type", "detail"}, rows, "action", "resource")

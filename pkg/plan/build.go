@@ -13,6 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
+// IsNestedCleanup reports whether an operation deletes the old resources inside a nested stack. Its action is ActionDelete, but messages
+// call it a cleanup, because the nested stack stays.
+func IsNestedCleanup(id, typeName string) bool {
+	return resourcetype.IsStack(typeName) && operation.RoleOf(id).CleansUp()
+}
+
 // Input is what a stack's plan is built from.
 type Input struct {
 	// Changes are the results of diff.Compute, in the order returned.

@@ -146,9 +146,9 @@ func (s *step) skipped() bool { return s.Type == runlog.OpSkip || s.Type == runl
 // name returns the operation's display name, such as "create Jobs" or "delete Jobs (rollback)". The name is unique within the stack, and is
 // the same in every deploy.
 func (s *step) name() string {
-	name := s.Action + " " + s.Label(s.LogicalID)
+	name := views.ActionOf(s.Event) + " " + s.Label(s.LogicalID)
 	role := operation.RoleOf(s.Subject())
-	if role.Old {
+	if role.Old && !plan.IsNestedCleanup(s.Subject(), s.ResourceType) {
 		name += " (replaced)"
 	}
 	if role.Undo {
