@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
@@ -140,6 +141,8 @@ type Engine struct {
 	waveCache runstore.WaveCache
 	ownMemory Memory
 	ownWork   AtWork
+	// recordings has the *recording of each stack's run whose record is written in the background, until LateWarnings has returned it.
+	recordings sync.Map
 }
 
 // Executions reports whether executions and processes are still running.

@@ -345,7 +345,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	if !p.heartbeat.Fresh() {
 		return h, fmt.Errorf("releasing the locks of run %s: %w", runID, ErrSilent)
 	}
-	return p.withUnreleased(ctx, h), nil
+	return p.withLateWarnings(ctx, h)
 }
 
 // Close stops executing runs, and stores the pending writes. The next process that finds an unfinished run recovers it.

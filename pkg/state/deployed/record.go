@@ -14,7 +14,8 @@ import (
 
 // Record says what a stack runs.
 type Record struct {
-	// State is the address of the stack's state, and StateETag is the ETag of the state that the record describes.
+	// State is the address of the stack's state, and StateETag is the ETag of the state that the record describes. StateETag is
+	// empty if the state of a nested stack has been written without the record.
 	State     addrs.StateAddress `json:"state"`
 	StateETag string             `json:"stateEtag"`
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -91,4 +92,38 @@ func (s Store) isLate(ctx context.Context, record *Record, h runlog.Header) (boo
 
 	now, err := s.States.Of(h.State()).ETag(objectstore.Fresh(ctx))
 	return now != h.StateETag, err
+}
+
+// MarkChanged gives a stack the mark ChangedSince, for a writer that changes only the state of a nested stack. The record has just the
+// ETag of the outermost state, which would not reveal that. It is idempotent, and does nothing for a stack without a record.
+func (s Store) MarkChanged(ctx context.Context, stack addrs.StackRef) (err error) {
+	for range writeAttempts {
+		if err = s.tryMarkChanged(objectstore.Fresh(ctx), s.Key(stack)); err == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("marking stack %s as changed: %w", stack.Name, err)
+}
+
+func (s Store) tryMarkChanged(ctx context.Context, key string) error {
+	read, err := s.get(ctx, key)
+	if err != nil || read.record == nil || read.record.StateETag == "" {
+		return err
+	}
+
+	read.record.StateETag = ""
+	body, err := document.Encode(read.record)
+	if err != nil {
+		return err
+	}
+	_, err = s.States.Objects().Put(ctx, key, body, objectstore.Condition{IfMatch: read.etag})
+	return err
+}
+
+// NotUpdated returns the warning for an error of Write or MarkChanged.
+func NotUpdated(stack addrs.StackRef, err error) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Warning, Code: "record_outdated", Stack: stack.Name,
+		Summary: "the record of what the stack runs was not updated", Detail: err.Error(),
+	}.WithNext(diag.Slipway("state list"), " and the board may name an earlier commit until the next deploy.")
 }

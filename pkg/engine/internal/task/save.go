@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -204,7 +205,36 @@ func (s *Session) writeAll(ctx context.Context, states []*workingstate.State) er
 			s.file.noteSaved(c, states[i].StateETag)
 		}
 	}
+
+	s.markOutermost(ctx, states)
 	return nil
+}
+
+// markOutermost marks the stacks as changed of which the pending changes have written only nested stacks. The record of what a stack runs
+// reveals a write of the outermost state by itself. states are those after the changes.
+func (s *Session) markOutermost(ctx context.Context, states []*workingstate.State) {
+	written := map[addrs.StackRef]bool{}
+	for i, c := range s.file.Changes {
+		if c.Record == nil || states[i].StateETag != c.From {
+			written[c.Stack.StackRef] = true
+		}
+	}
+
+	var unmarked []addrs.StackRef
+	for stack := range written {
+		if outermost := addrs.Outermost(stack); !written[outermost] && !slices.Contains(unmarked, outermost) {
+			unmarked = append(unmarked, outermost)
+		}
+	}
+	slices.SortFunc(unmarked, stackgroup.Compare)
+
+	records := deployed.Store{States: s.Planner.States}
+	failures, _ := parallel.Map(unmarked, func(stack addrs.StackRef) (failure, _ error) { return records.MarkChanged(ctx, stack), nil })
+	for i, failure := range failures {
+		if failure != nil {
+			s.Note(deployed.NotUpdated(unmarked[i], failure))
+		}
+	}
 }
 
 func hasSameID(a, b *state.Resource) bool { return a.PhysicalID == b.PhysicalID }
