@@ -76,6 +76,7 @@ func runCancel(ctx context.Context, inv *invocation, args []string) (err error) 
 // cancelRun cancels a run and prints what happens next.
 func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) error {
 	by := caller(b.Getenv)
+	dead := findDeadRuns(ctx, b.plane)
 	switch err := b.plane.Cancel(ctx, h.RunID, by); {
 	case errors.Is(err, run.ErrEnded):
 		return diag.Diagnostics{{
@@ -84,17 +85,31 @@ func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) er
 	case err != nil:
 		return err
 	}
-	if h.Root != "" && h.Root != h.RunID {
+
+	ofDeployment := h.Root != "" && h.Root != h.RunID
+	if ofDeployment && !dead.has(h.Root) {
 		defer b.Streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
 			"To cancel the whole deployment, run %s.", addrs.Title(h.Stack.Name), diag.Slipway("cancel", h.Root))
 	}
 	if asJSON {
 		return views.WriteJSON(b.Streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
 	}
+	if dead.has(h.RunID) && b.isClosed(ctx, h.RunID) {
+		b.Streams.Text("Run %s was interrupted, and is now recovered. Nothing is rolled back.", h.RunID)
+		b.Streams.Notice("%s shows the result.", diag.Slipway("runs show", h.RunID))
+		return nil
+	}
+
 	b.Streams.Text("Run %s is being cancelled. %s", h.RunID, whatCancellingDoes)
 	b.Streams.Notice("%s shows the result.", diag.Slipway("runs watch", h.RunID))
 	b.nameKeptWaits(ctx, h.RunID)
 	return nil
+}
+
+// isClosed reports whether a run is known to have ended.
+func (b *backend) isClosed(ctx context.Context, runID string) bool {
+	h, err := b.plane.Log().Header(ctx, runID)
+	return err == nil && h.Status == runlog.StatusClosed
 }
 
 const whatCancellingDoes = "It finishes its writes, and stops waiting for resources to stabilize. Nothing is rolled back."

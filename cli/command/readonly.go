@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/resume"
+	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -28,9 +29,25 @@ func findDeadRuns(ctx context.Context, p plane.Plane) deadRuns {
 	return dead
 }
 
+// has reports whether a run is dead.
+func (d deadRuns) has(runID string) bool {
+	return slices.ContainsFunc(d, func(h runlog.Header) bool { return h.RunID == runID })
+}
+
+// interrupts reports whether a listed stack has a dead run. A deployment holds the locks itself while it applies its moves.
+func (d deadRuns) interrupts(e stacklist.Entry) bool {
+	stack := addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
+	return slices.ContainsFunc(d, func(h runlog.Header) bool {
+		if h.Kind == runlog.KindStack {
+			return h.Stack == stack
+		}
+		return stacklist.Deploys(h.Command) && e.LockedBy != "" && e.LockedBy == h.Owner
+	})
+}
+
 // mark updates the standing of an entry whose run is dead.
 func (d deadRuns) mark(e *views.RunEntry) {
-	if slices.ContainsFunc(d, func(h runlog.Header) bool { return h.RunID == e.RunID }) {
+	if d.has(e.RunID) {
 		e.NoteInterrupted()
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -41,14 +40,14 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 	if err != nil {
 		return err
 	}
-	interrupted := map[addrs.StackRef]bool{}
-	reportInterrupted(ctx, inv.Streams, b.plane, func(h runlog.Header) bool {
-		interrupted[h.Stack] = true
+
+	dead := findDeadRuns(ctx, b.plane)
+	dead.report(inv.Streams, func(h runlog.Header) bool {
 		return cmp.Or(b.selector.Scope.Account, h.Stack.Account) == h.Stack.Account
 	})
 	entries := []views.StateEntry{}
 	for _, e := range list.Stacks {
-		if interrupted[addrs.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}] {
+		if dead.interrupts(e) {
 			e.Status = stacklist.Interrupted
 		}
 		entries = append(entries, views.StateEntry(e))

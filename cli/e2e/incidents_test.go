@@ -46,6 +46,8 @@ type incident struct {
 	service slowService
 	// denied is an operation that the role may not call.
 	denied string
+	// fault, if set, sees each request first, and may return a response to it.
+	fault func(*incidentCommand, *http.Request) *http.Response
 }
 
 // incidentCommand is a running command, and its connection to AWS.
@@ -56,6 +58,7 @@ type incidentCommand struct {
 	ended  chan struct{}
 	code   int
 	output strings.Builder
+	stdout strings.Builder
 	// writes counts its writes to the slow service. It is guarded by in.mu.
 	writes int
 }
@@ -90,9 +93,8 @@ func (in *incident) start(arguments ...string) *incidentCommand {
 	c := &incidentCommand{in: in, signal: signal, ended: make(chan struct{})}
 	dir := in.TempDir()
 	variables := map[string]string{"SLIPWAY_DIRECT": "1"}
-	var stdout strings.Builder
 	env := &command.Environment{
-		Streams: &views.Streams{Out: views.Stream{Writer: &stdout}, Err: views.Stream{Writer: &c.output}, In: strings.NewReader("")},
+		Streams: &views.Streams{Out: views.Stream{Writer: &c.stdout}, Err: views.Stream{Writer: &c.output}, In: strings.NewReader("")},
 		Getenv:  func(name string) string { return variables[name] }, Clock: clock.Real{},
 		Open: func(ctx context.Context, g command.GlobalFlags) (plane.Plane, error) {
 			bucket, err := command.StateBucketChoice(g)
@@ -106,7 +108,7 @@ func (in *incident) start(arguments ...string) *incidentCommand {
 	go func() {
 		defer close(c.ended)
 		c.code = command.Run(ctx, env, append(arguments, "--state-bucket", fakeplane.StateBucket))
-		in.Logf("slipway %s exited with %d:\n%s%s", strings.Join(arguments, " "), c.code, &c.output, &stdout)
+		in.Logf("slipway %s exited with %d:\n%s%s", strings.Join(arguments, " "), c.code, &c.output, &c.stdout)
 	}()
 	in.Cleanup(func() { <-c.ended })
 	return c
@@ -119,6 +121,15 @@ var (
 
 // RoundTrip implements http.RoundTripper.
 func (c *incidentCommand) RoundTrip(r *http.Request) (*http.Response, error) {
+	c.in.mu.Lock()
+	fault := c.in.fault
+	c.in.mu.Unlock()
+	if fault != nil {
+		if response := fault(c, r); response != nil {
+			return response, nil
+		}
+	}
+
 	if c.killed.Load() {
 		return nil, errors.New("the process is dead")
 	}

@@ -64,6 +64,10 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		return *cmp.Or(held, &step.Step{}), err
 	}
 
+	if held, err := e.recoverPruned(ctx, h, stored); held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
+
 	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
 	planned, due, err := e.plan(ctx, h, req, moved == nil)
 	if err != nil {
@@ -219,6 +223,10 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 
 // openPlan executes a plan run. It stores the redacted plans and closes the run, and changes no stack.
 func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
+	if held, err := e.recoverPruned(ctx, h, req); held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
+
 	planned, _, err := e.plan(ctx, h, req, true)
 	if err != nil {
 		return step.Step{}, err
@@ -324,6 +332,9 @@ func (e deploymentRun) recoverRun(ctx context.Context, h runlog.Header) (Settled
 
 	result, err := e.conclude(ctx, &h)
 	if err != nil {
+		return Settled{}, err
+	}
+	if err := e.noteDeadMoves(ctx, &h); err != nil {
 		return Settled{}, err
 	}
 	progress, err := scheduler.ProgressOf(ctx, e.Objects, h)

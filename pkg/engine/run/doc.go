@@ -56,7 +56,8 @@
 //   - decisions.go stores the decisions, and estimates the size of an execution's history.
 //   - header.go moves the header from NEW to CLOSED.
 //   - recovery.go fences and recovers a dead run. sweep.go and sweep_inbox.go find the dead runs that no event has reported.
-//     recovery_rollback.go recovers a run before a rollback is planned.
+//     recovery_rollback.go recovers a run before a rollback is planned, and prune.go before a prune is. lasting.go has the warnings
+//     that outlast a dead run.
 //   - lockwait.go waits for a stack's lock, and gate*.go for earlier runs, an approval and the queue. wait.go has what they share.
 //   - work.go has the interface for the kinds of run, which deploymentrun.go, stackrun.go and taskrun.go implement.
 package run

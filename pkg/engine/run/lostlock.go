@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -140,7 +139,7 @@ func (e stackRun) followMove(ctx context.Context, h *runlog.Header) (moved bool,
 
 // lockAfterPredecessor is awaitLock for a stack whose previous run may still be open although its lock was removed. That run is recovered
 // first, because the state lacks its results. In the other modes than a control plane, the command has done this just before, unless its
-// run has waited. With the lock it returns the warnings that a caller of a control plane has not seen, because it did not follow the recovery.
+// run has waited. With the lock it returns the warnings that the caller has not seen, because it did not follow the recovery.
 func (e stackRun) lockAfterPredecessor(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, diag.Diagnostics, error) {
 	if !e.mode().Distributed && h.Waiting == nil {
 		held, err := e.awaitLock(ctx, h, req)
@@ -153,30 +152,14 @@ func (e stackRun) lockAfterPredecessor(ctx context.Context, h runlog.Header, req
 	}
 	if !open {
 		held, err := e.awaitLock(ctx, h, req)
-		return held, e.leftBy(last), err
+		return held, e.leftBy(ctx, last), err
 	}
 
 	if held, err := e.lockAfterRecovery(ctx, h, req, last); held != nil || err != nil {
 		return held, nil, err
 	}
 	last, _, err = e.openPredecessor(ctx, h.Stack, h.RunID)
-	return nil, e.leftBy(last), err
-}
-
-// leftBy repeats the warnings of a stack's previous run about what may be in no state. Their code differs, so that they are repeated once.
-func (e stackRun) leftBy(last runlog.Header) (warnings diag.Diagnostics) {
-	if !e.mode().Distributed {
-		return nil
-	}
-
-	for _, d := range last.Diagnostics {
-		if d.Code == codes.OutcomeUnknown {
-			d.Code = "earlier_outcome_unknown"
-			d.Summary = "in the interrupted run " + last.RunID + ", " + d.Summary
-			warnings = append(warnings, d)
-		}
-	}
-	return warnings
+	return nil, e.leftBy(ctx, last), err
 }
 
 // lockAfterRecovery takes the lock of a stack whose previous run, last, has no result yet.

@@ -324,3 +324,27 @@ func (e deploymentRun) endMoves(ctx context.Context, h runlog.Header, req reques
 	}
 	return e.taskRunner().EndInDeployment(ctx, h)
 }
+
+// noteDeadMoves adds the warning about its moves to a deployment that has died after it had begun them, and before it had opened. Call it
+// after endMoves.
+func (e deploymentRun) noteDeadMoves(ctx context.Context, h *runlog.Header) error {
+	noted := slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == codes.ResourcesMoved })
+	if noted || h.Command != runlog.CommandDeploy {
+		return nil
+	}
+
+	var f movesFile
+	err := runstore.Get(ctx, e.Objects, layout.DueMoves.Key(h.RunID), &f)
+	if runstore.IsAbsent(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	moved, err := e.taskRunner().SavedInDeployment(ctx, *h)
+	if moved {
+		h.Diagnostics = append(h.Diagnostics, f.note())
+	}
+	return err
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -46,9 +47,9 @@ func (d Desk) describeApp(ctx context.Context, req *request.Request, asm *assemb
 	return err
 }
 
-// pruned returns the stacks of a deploy's group that the whole assembly lacks, in the accounts and regions that it deploys to.
+// pruned returns the departed stacks of a deploy's group that still belong to it.
 func (d Desk) pruned(ctx context.Context, req request.Request) ([]stackgroup.Entry, error) {
-	index := stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}
+	index := d.groups()
 	all, err := index.Read(ctx)
 	g, exists := all[req.Options.Group.Name]
 	if err != nil || !exists {
@@ -59,14 +60,42 @@ func (d Desk) pruned(ctx context.Context, req request.Request) ([]stackgroup.Ent
 	}
 	names := stackgroup.Names(req.App)
 	related := g.Preview || slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] })
-	places := map[[2]string]bool{}
-	for _, s := range req.Stacks {
-		places[[2]string{s.Account, s.Region}] = true
-	}
-	g.Stacks = slices.DeleteFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] || !places[[2]string{e.Account, e.Region}] })
+	g.Stacks = departed(g, req.App, collections.Map(req.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef }))
 	members, err := index.Members(ctx, g)
 	if err == nil && len(members) > 0 && !related {
 		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].StackRef, stackgroup.ReadData(ctx, index.States, members[0].StackRef))}
 	}
 	return members, err
+}
+
+// MayPrune returns the stacks that a deploy of the given stacks may prune. It reads only the index of groups, so the caller can recover
+// their interrupted runs before Prepare reads their states.
+func (d Desk) MayPrune(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, group stackgroup.Spec) ([]addrs.StackRef, error) {
+	if asm == nil || !group.Prune {
+		return nil, nil
+	}
+
+	all, err := d.groups().Read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	entries := departed(all[group.Name], collections.Map(asm.Stacks, d.Place), collections.Map(stacks, d.Place))
+	return collections.Map(entries, func(e stackgroup.Entry) addrs.StackRef { return e.StackRef }), nil
+}
+
+// departed returns the stacks of a group that the app lacks, in the accounts and regions of the selected stacks.
+func departed(g stackgroup.Group, app, selected []addrs.StackRef) []stackgroup.Entry {
+	names := stackgroup.Names(app)
+	places := map[[2]string]bool{}
+	for _, s := range selected {
+		places[[2]string{s.Account, s.Region}] = true
+	}
+
+	return slices.DeleteFunc(slices.Clone(g.Stacks), func(e stackgroup.Entry) bool {
+		return names[e.Name] || !places[[2]string{e.Account, e.Region}]
+	})
+}
+
+func (d Desk) groups() stackgroup.Index {
+	return stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}
 }

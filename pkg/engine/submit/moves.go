@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
-	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
 // describeMoves sets the Moves of a deploy, its plan or a refactor. The request must have all of its stacks.
@@ -87,7 +86,7 @@ func (d Desk) findDeparted(ctx context.Context, req *request.Request, app []move
 	if !moves.Resolve(req.Moves.Entries, app, nil).NeedsGroup() {
 		return nil
 	}
-	all, err := stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}.Read(ctx)
+	all, err := d.groups().Read(ctx)
 	if err != nil {
 		return err
 	}

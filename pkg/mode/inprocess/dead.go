@@ -118,7 +118,7 @@ func (p *Plane) recoverDeadRuns(ctx context.Context, wants func(runlog.Header) b
 			if stop && wanted {
 				p.stopWaits(ctx, d.id)
 			}
-			if err := p.recoverRun(ctx, d.id); err != nil {
+			if err := p.recoverOnce(ctx, d.id); err != nil {
 				p.logger().WarnContext(ctx, "an interrupted run could not be recovered", "run", d.id, "error", err)
 				if wanted && failure == nil {
 					failure = err
@@ -253,6 +253,39 @@ func (p *Plane) checkCredentials(ctx context.Context, runID string) error {
 
 // lastSearchTime returns when this process last searched for runs whose process had died.
 func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
+
+// recovery is a call of recoverRun. err is set when done is closed.
+type recovery struct {
+	done chan struct{}
+	err  error
+}
+
+// recoverOnce is recoverRun, unless this process is already recovering the run, as it is if a command submits several runs at once. It then
+// waits for that recovery, and tries again only if that one fails.
+func (p *Plane) recoverOnce(ctx context.Context, runID string) error {
+	own := &recovery{done: make(chan struct{})}
+	for {
+		stored, running := p.recoveries.LoadOrStore(runID, own)
+		if !running {
+			break
+		}
+
+		other := stored.(*recovery)
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-other.done:
+		}
+		if other.err == nil {
+			return nil
+		}
+	}
+
+	own.err = p.recoverRun(ctx, runID)
+	p.recoveries.Delete(runID)
+	close(own.done)
+	return own.err
+}
 
 // recoverRun recovers a run whose process has died. It says nothing of a closed run, whose process may simply have exited before the end of
 // its execution was stored.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,6 +22,7 @@ import (
 	submission "github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -107,6 +109,8 @@ type Plane struct {
 	watchers   atomic.Int32                    // how many callers wait for the run of another process
 	lastSearch atomic.Int64                    // the result of lastSearchTime, in Unix nanoseconds
 	records    deployed.Cache                  // what the board has read
+	recoveries sync.Map                        // the *recovery that this process is executing, by run ID
+	reported   sync.Map                        // the warnings of recovered runs that the user has got, as keys of type reportedWarning
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -191,17 +195,13 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 			})
 		}
 	}
-	before.Go(func() error {
-		if sub.PlanRun != "" && p.Clock.Now().Sub(p.lastSearchTime()) < searchInterval {
-			// Skip the search for runs whose process has died. That search was made moments ago, when this deploy's plan was computed.
-			return nil
+	before.Go(func() error { return p.clearStacksOf(ctx, submitter, asm, stacks, sub) })
+	if sub.Options.Group.Prune { // The states decide which stacks are pruned, and a recovery may create or delete one.
+		if err := before.Wait(); err != nil {
+			return "", err
 		}
-		chosen := map[addrs.StackRef]bool{}
-		for _, s := range stacks {
-			chosen[outermost(submitter.Place(s))] = true
-		}
-		return p.clearTheWay(ctx, func(s addrs.StackRef) bool { return chosen[s] }, sub.ReadOnly)
-	})
+	}
+
 	req, err := submitter.Prepare(ctx, asm, stacks, sub)
 	known := before.Wait()
 	if err == nil {
@@ -223,6 +223,23 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		return h.RunID, p.startDetached(ctx, h)
 	}
 	return h.RunID, p.start(ctx, h)
+}
+
+// clearStacksOf is clearTheWay for the stacks that a submission selects or may prune.
+func (p *Plane) clearStacksOf(ctx context.Context, submitter submission.Desk, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) error {
+	if sub.PlanRun != "" && p.Clock.Now().Sub(p.lastSearchTime()) < searchInterval {
+		return nil // The deploy's plan has searched for dead runs moments ago.
+	}
+
+	pruned, err := submitter.MayPrune(ctx, asm, stacks, sub.Options.Group)
+	if err != nil {
+		return err
+	}
+	chosen := collections.Set(pruned)
+	for _, s := range stacks {
+		chosen[outermost(submitter.Place(s))] = true
+	}
+	return p.clearTheWay(ctx, func(s addrs.StackRef) bool { return chosen[s] }, sub.ReadOnly)
 }
 
 // Wait waits until a run has ended, and returns its header (its status record). The run may be executing in this process or in another one.

@@ -2,11 +2,15 @@ package inprocess
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/waits"
 )
 
@@ -16,13 +20,12 @@ const (
 	maxReportPause = 30 * time.Second
 )
 
-// reportRecovery reports what the recovery of a run waits for. The function that it returns ends that, and reports what was given up. A
-// caller that watches the run gets no reports, because it has the run's events.
+// reportRecovery reports what the recovery of a run waits for. The function that it returns ends that, and reports the warnings that
+// the run has left. A caller that watches the run gets no reports, because it has the run's events.
 func (p *Plane) reportRecovery(ctx context.Context, runID string) (end func()) {
 	if p.notice.Load() == nil || p.watchers.Load() > 0 {
 		return func() {}
 	}
-	runs, _ := p.included(ctx, runID) // The recovery itself reports a run that can't be read.
 
 	recovering, stop := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
@@ -31,10 +34,8 @@ func (p *Plane) reportRecovery(ctx context.Context, runID string) (end func()) {
 	return func() {
 		stop()
 		reporter.Wait()
-		for _, h := range runs {
-			if hasBegun(h) {
-				p.reportUnknownOutcomes(ctx, h.RunID)
-			}
+		if err := p.reportWarnings(ctx, runID); err != nil {
+			p.logger().WarnContext(ctx, "the warnings of a recovered run could not be read", "run", runID, "error", err)
 		}
 	}
 }
@@ -51,11 +52,34 @@ func (p *Plane) reportWaits(ctx context.Context, runID string) {
 	}
 }
 
-func (p *Plane) reportUnknownOutcomes(ctx context.Context, runID string) {
-	h, _ := p.Log().Header(ctx, runID) // Without the header there is nothing to report.
-	for _, d := range h.Diagnostics {
-		if d.Code == codes.OutcomeUnknown {
-			p.notify(d, ". ", d.NextText())
+// reportedWarning identifies a warning of a deployment. A stack's run and its deployment may be recovered one after the other.
+type reportedWarning struct{ root, text string }
+
+// reportWarnings reports the lasting warnings of a recovered run, and of the runs of its stacks and nested stacks. Those may have ended
+// before the process died, but a command prints their warnings only with its result.
+func (p *Plane) reportWarnings(ctx context.Context, runID string) error {
+	recovered, err := p.Log().Header(ctx, runID)
+	if err != nil {
+		return err
+	}
+	listed, err := p.Log().ListRuns(ctx, runlog.Filter{Root: recovered.Root})
+	if err != nil {
+		return err
+	}
+	if recovered.Kind == runlog.KindStack {
+		listed = slices.DeleteFunc(listed, func(h runlog.Header) bool { return outermost(h.Stack) != outermost(recovered.Stack) })
+	}
+	runs, err := parallel.Map(listed, func(h runlog.Header) (runlog.Header, error) { return p.Log().Header(ctx, h.RunID) })
+	if err != nil {
+		return err
+	}
+
+	for _, h := range runs {
+		for _, d := range run.LastingWarnings(h) {
+			if _, repeated := p.reported.LoadOrStore(reportedWarning{h.Root, d.Error()}, true); !repeated {
+				p.notify(diag.Join(" ", diag.Say(d, "."), d.NextText()))
+			}
 		}
 	}
+	return nil
 }

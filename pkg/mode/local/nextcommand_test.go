@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -194,5 +196,35 @@ func TestTheRecoveryOfADeadRunIsAnnounced(t *testing.T) {
 	}
 	if want := "Recovering run " + runID + ","; !strings.HasPrefix(said, want) {
 		t.Errorf("got the notice %q, want %q", said, want)
+	}
+}
+
+func TestConcurrentSubmissionsRecoverEachDeadRunOnce(t *testing.T) {
+	const runs = 4
+	asm := crashApp(t, 1)
+	dir := t.TempDir()
+	p := openPlane(t, Options{Dir: dir})
+	for range runs {
+		// Without a way to start a background process, Submit creates the run but can't start it.
+		_, _ = p.Submit(t.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "test", Detach: true})
+	}
+	if err := p.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	can := openPlane(t, Options{Dir: dir}).Capabilities()
+	var recoveries atomic.Int32
+	can.WatchDelays(func(message diag.Text) {
+		if strings.HasPrefix(message.Plain, "Recovering run") {
+			recoveries.Add(1)
+		}
+	})
+	err := parallel.Each(make([]int, runs), func(int) error { return can.Recover(t.Context(), func(addrs.StackRef) bool { return true }) })
+
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := recoveries.Load(); got != runs {
+		t.Errorf("%d recoveries for %d runs", got, runs)
 	}
 }

@@ -118,6 +118,12 @@ func (r Runner) EndInDeployment(ctx context.Context, h runlog.Header) error {
 	return r.release(ctx, h, s.file.Locks)
 }
 
+// SavedInDeployment reports whether the command of a deployment has changed any state. Call it after EndInDeployment.
+func (r Runner) SavedInDeployment(ctx context.Context, h runlog.Header) (bool, error) {
+	f, err := readTaskFile(ctx, r.Objects, runstore.TaskKey(h.RunID))
+	return err == nil && len(f.Saved) > 0, err
+}
+
 // noteSaved records the ETag that a change has given to a state.
 func (f *taskFile) noteSaved(c change, etag string) {
 	if f.Saved == nil {
