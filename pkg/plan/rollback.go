@@ -43,7 +43,7 @@ type Outcome struct {
 // A failed update with Outcome.Touched is reverted as well, as in CloudFormation. Asset and stack operations are not reverted, because a
 // published asset is harmless and a stack rolls itself back.
 //
-// BuildReplay does the same from a rollback journal, by the same rules.
+// BuildReplay does the same from a rollback journal. pkg/engine/run/README.md says where the two differ, and which test compares them.
 func BuildRollback(p Plan, done map[string]Outcome) Plan {
 	undo := Plan{Version: Version}
 	changed := map[string]bool{}
@@ -229,6 +229,8 @@ type revertGroup struct {
 	// allowsDependencyDeletes is true if the rollback may delete the resources that this resource depends on, even if it fails to revert
 	// this resource. It is set when the change to revert is an update that had itself failed.
 	allowsDependencyDeletes bool
+	// remnant is true if ops deletes what a failed create has left behind, which has no entry in the state.
+	remnant bool
 	// restores is true if ops creates a resource that was deleted early. clears, which may be nil, deletes its successor first.
 	restores bool
 	clears   *Operation

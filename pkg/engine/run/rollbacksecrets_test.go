@@ -237,17 +237,17 @@ func TestARollbackRestoresAnAssociationWhoseResourceIsANoEchoValue(t *testing.T)
 	const first, second = "arn:aws:apigateway:eu-west-1::/restapis/a/stages/p", "arn:aws:apigateway:eu-west-1::/restapis/b/stages/p"
 
 	for next, want := range map[string][2]int{first: {2, 0}, second: {1, 1}} {
-		for _, sealed := range []bool{true, false} {
+		for _, c := range []struct{ sealed, later bool }{{true, false}, {false, false}, {true, true}} {
 			w := secretWorld(t)
-			t.Log(next, sealed)
+			t.Log(next, c)
 			w.strays = true // The scripted cloud has a resource for each association of the one stage.
 			w.succeeded(w.deployAll(at(first, "one")))
-			if !sealed {
+			if !c.sealed {
 				w.dropSealed("App", plan.SealedValues)
 			}
 			w.cloud.forget()
 
-			_, complete := w.failAndRollBack(false, failingLast(at(next, "two"), "A"))
+			_, complete := w.failAndRollBack(c.later, failingLast(at(next, "two"), "A"))
 
 			same(w, "the rollback is complete", true, complete)
 			same(w, "the creates and deletes", want, [2]int{len(w.cloud.steps("create A")), len(w.cloud.steps("delete A"))})

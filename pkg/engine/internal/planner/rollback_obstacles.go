@@ -212,7 +212,8 @@ func foreseeObstacles(
 	ctx context.Context, j workingstate.Journal, at addrs.StateAddress, ws *workingstate.State, types schema.Registered, of []string,
 ) (Obstacles, error) {
 	noSecrets := func(*state.Resource, plan.Secrets) (bool, error) { return false, nil }
-	replay, _, _, err := j.Replay(ctx, request.Options{}, at, ws, types, of, noSecrets)
+	noHiddenSlots := func(string, *state.Resource) (bool, error) { return false, nil }
+	replay, _, _, err := j.Replay(ctx, request.Options{}, at, ws, types, of, noSecrets, noHiddenSlots)
 	if err != nil {
 		return Obstacles{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
@@ -231,7 +232,12 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	restorable := func(was *state.Resource, earlier plan.Secrets) (bool, error) {
 		return c.Sealing.Restorable(ctx, c.stack.StackRef, was, earlier)
 	}
-	replay, etag, problems, err := c.Journal.Replay(ctx, c.req.Options, c.stack.State(), ws, types, of, restorable)
+	sameSlots := func(id string, was *state.Resource) (bool, error) {
+		now := ws.Record.Resources[id]
+		return c.Sealing.SameHiddenSlots(ctx, c.stack.StackRef,
+			secrets.Entry{Resource: was, Secrets: ws.SecretsOf(id, was)}, secrets.Entry{Resource: now, Secrets: ws.SecretsOf(id, now)})
+	}
+	replay, etag, problems, err := c.Journal.Replay(ctx, c.req.Options, c.stack.State(), ws, types, of, restorable, sameSlots)
 	if err != nil {
 		return err
 	}

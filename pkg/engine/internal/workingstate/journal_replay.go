@@ -22,7 +22,8 @@ const PrefixSeparator = ","
 // Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
 // is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of, and skips obsolete segments.
 func (j Journal) Replay(
-	ctx context.Context, o request.Options, s addrs.StateAddress, ws *State, types schema.Registered, of []string, restorable Restorable,
+	ctx context.Context, o request.Options, s addrs.StateAddress, ws *State, types schema.Registered, of []string,
+	restorable Restorable, sameSlots SameHiddenSlots,
 ) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
 	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
 	switch {
@@ -45,7 +46,11 @@ func (j Journal) Replay(
 	}
 	dropFailedTakeovers(journal)
 	ws.dropDisplacedReuses(journal)
-	lives, err := j.existingOldResources(ctx, s.StackRef, journal, ws)
+	exists, err := j.existingOldResources(ctx, s.StackRef, journal, ws)
+	if err != nil {
+		return replay, "", nil, err
+	}
+	overwritten, err := ws.overwrittenInHiddenSlots(journal, sameSlots)
 	if err != nil {
 		return replay, "", nil, err
 	}
@@ -53,6 +58,8 @@ func (j Journal) Replay(
 	if err != nil {
 		return replay, "", nil, err
 	}
+
+	lives := func(old *state.Resource) bool { return exists(old) && !overwritten[old] }
 	replay = plan.BuildReplay(plan.ReplayInput{
 		Journal: journal, Record: ws.Persisted, Leftovers: ws.leftoversForReplay(), Reused: ws.reusedIn(journal), Lives: lives, Secrets: secrets,
 		SameSecrets: ws.sameSecrets(journal), RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
@@ -103,6 +110,30 @@ func (j Journal) existingOldResources(ctx context.Context, ref addrs.StackRef, j
 			slices.ContainsFunc(ws.Cleanup, func(h state.OldHalf) bool { return physical.SameID(h.Resource, old) }))
 	}
 	return func(r *state.Resource) bool { return lives[key(r)] }, nil
+}
+
+// SameHiddenSlots reports whether a NoEcho value hides the slots of an earlier entry of a logical ID, and its current entry has the same.
+type SameHiddenSlots func(logicalID string, was *state.Resource) (bool, error)
+
+// overwrittenInHiddenSlots returns the earlier entries of a journal whose hidden slot a replacement has taken. Such a resource is gone, even
+// if a read of its ID finds the replacement.
+func (ws *State) overwrittenInHiddenSlots(journal *state.Journal, sameSlots SameHiddenSlots) (map[*state.Resource]bool, error) {
+	overwritten := map[*state.Resource]bool{}
+	for _, seg := range journal.Segments {
+		for _, op := range seg.Operations {
+			was := op.PreviousState
+			if was == nil || physical.SameID(was, ws.Record.Resources[op.LogicalID]) {
+				continue
+			}
+
+			same, err := sameSlots(op.LogicalID, was)
+			if err != nil {
+				return nil, err
+			}
+			overwritten[was] = same
+		}
+	}
+	return overwritten, nil
 }
 
 // retainedOldResources reports for each earlier entry in a journal whether a replacement has retained it. The UpdateReplacePolicy of the
