@@ -76,7 +76,8 @@ type Event struct {
 	LogicalID string    `json:"logicalId,omitempty"`
 	// ResourceType is the CloudFormation type, or "asset" or "stack".
 	ResourceType string `json:"resourceType,omitempty"`
-	// Action is the text of an operation.Action. The event of a state command has that command's own word instead, such as a drift status.
+	// Action is the plan's action: create, update, replace, delete, publish, deploy, destroy. The event of a state command has that
+	// command's own word instead, such as a drift status.
 	Action     string `json:"action,omitempty"`
 	Wave       int    `json:"wave,omitempty"`
 	Attempt    int    `json:"attempt,omitempty"`
