@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -56,13 +55,7 @@ func OptionNames(o request.Options) []string {
 	if o.Group.Prune {
 		names = append(names, "prune")
 	}
-	if o.Concurrency == plan.MapWidth {
-		// Don't list Concurrency if it has the default value, because the CLI of earlier releases sends that value even if the user did not set the option.
-		o.Concurrency = 0
-	}
-	if o.Stacks == request.StacksAtOnce {
-		o.Stacks = 0
-	}
+
 	var set map[string]json.RawMessage
 	body, _ := json.Marshal(o) // encoding the options can't fail
 	_ = json.Unmarshal(body, &set)

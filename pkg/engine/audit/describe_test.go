@@ -1,8 +1,11 @@
 package audit
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -22,5 +25,13 @@ func TestARequesterIsNamedAsPeopleKnowThem(t *testing.T) {
 				t.Errorf("--by %s selects the run of %s: %t, want %t", by, c.withID, got, want)
 			}
 		}
+	}
+}
+
+func TestAnOptionThatIsSetToItsDefaultIsListed(t *testing.T) {
+	got := OptionNames(request.Options{Concurrency: plan.MapWidth, Stacks: request.StacksAtOnce, MoreSmallStacks: true})
+
+	if want := []string{"concurrency", "stacks"}; !slices.Equal(got, want) {
+		t.Errorf("the options are %q, want %q", got, want)
 	}
 }
