@@ -27,6 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/cachedir"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -77,10 +78,15 @@ func (u *upgrade) uploadsAreReadable() {
 	network := addrs.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "network"}
 	runs, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{})
 	u.check(err)
-	first := runs[len(runs)-1]
-	if plans, err := caller.PlanViews(u.Context(), first.RunID); err != nil || len(plans) < 5 {
-		u.Errorf("the report of the first plan has %d stacks: %v", len(plans), err)
+	reportsFirstDeploy := func(h runlog.Header) bool {
+		plans, _ := caller.PlanViews(u.Context(), h.RunID) // Many runs have no such report.
+		return len(plans) >= 5 && slices.ContainsFunc(plans, func(p plan.StackView) bool { return p.Stack == network.Name })
 	}
+	slices.Reverse(runs)
+	if !slices.ContainsFunc(runs, reportsFirstDeploy) {
+		u.Error("no report has the plans of the five stacks that were deployed first")
+	}
+
 	head, err := u.plane.Engine.Log.Head(u.Context(), network)
 	u.check(err)
 	if outputs, err := caller.Outputs(u.Context(), head); err != nil || outputs["Id"] == nil {

@@ -5,6 +5,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/command"
@@ -12,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/lib/cachedir"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -99,4 +101,33 @@ func (u *upgrade) appWith(stack, template, account, region string) string {
 		testfiles.Stack{ID: stack, Template: template + ".template.json", Account: account, Region: region},
 	)), 0o600))
 	return app
+}
+
+func (u *upgrade) outdatedOutputIsResolved() {
+	isOutdated := func() (outdated bool) {
+		u.withStores(func(states *state.Store, _ runlog.Store) {
+			stored, _, err := states.Load(u.Context(), "unresolved", fakeaws.Region)
+			u.check(err)
+			outdated = slices.Contains(stored.Extensions.Outdated.Get().Names, "Token")
+		})
+		return outdated
+	}
+	if !isOutdated() {
+		u.Fatal("the output is not marked as outdated")
+	}
+
+	u.run("deploy --app apps/unresolved --yes", "corrected")
+
+	if isOutdated() {
+		u.Error("the output is still marked as outdated")
+	}
+	u.change("destroy --app apps/unresolved", runlog.Counts{Deleted: 1})
+}
+
+// killedImportIsRepeated imports a resource although a dead import has the lock for imports and moves.
+func (u *upgrade) killedImportIsRepeated() {
+	u.run("import unowned --app apps/unowned --yes")
+
+	u.change("deploy --app apps/unowned", runlog.Counts{Unchanged: 2})
+	u.change("destroy --app apps/unowned", runlog.Counts{Deleted: 2})
 }

@@ -4,9 +4,7 @@ package e2e
 
 import (
 	"bytes"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -14,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -67,19 +64,11 @@ func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 	u.withStores(func(states *state.Store, log runlog.Store) {
 		stacks, err := stackstate.New(states, log).List(u.Context())
 		u.check(err)
-		open, err := log.ListRuns(u.Context(), runlog.Filter{Open: true})
-		u.check(err)
-		if len(stacks) > 0 || len(open) > 0 {
-			u.Errorf("the stacks %v and the open runs %+v are left", stacks, open)
-		}
-		objects, err := states.Objects.List(u.Context(), "", objectstore.Bounds{})
-		u.check(err)
-		for _, o := range objects {
-			if name := filepath.Base(o.Key); name == "lock.json" || name == "rollback-journal.json" || strings.Contains(o.Key, "/queue/") {
-				u.Errorf("%s is left", o.Key)
-			}
+		if len(stacks) > 0 {
+			u.Errorf("the stacks %v are left", stacks)
 		}
 	})
+	u.wantNothingUnfinished()
 }
 
 // keptResourcesAreAdopted adopts retained resources, as `slipway bootstrap` does after a control plane was removed.

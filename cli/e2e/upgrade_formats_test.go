@@ -106,13 +106,21 @@ func (u *upgrade) waitingRunsAreApproved() {
 
 func (u *upgrade) inboxNoticeIsReadable() {
 	ids, err := inboxnotice.Before(u.Context(), u.plane.Engine.Objects, time.Now())
-	if err != nil || len(ids) != 1 {
-		u.Fatalf("the runs with a notice are %q, want one: %v", ids, err)
-	}
-	notice, err := inboxnotice.Read(u.Context(), u.plane.Engine.Objects, ids[0])
 	u.check(err)
-	if notice.Plane != fakeplane.RunMachine || notice.Execution.RunID != ids[0] {
-		u.Errorf("the notice is %+v, want one of %s for run %s", notice, fakeplane.RunMachine, ids[0])
+	want := 1
+	if u.since("0.12.0") {
+		want++ // One more upload has a flow.
+	}
+	if len(ids) != want {
+		u.Fatalf("the runs with a notice are %q, want %d", ids, want)
+	}
+
+	for _, id := range ids {
+		notice, err := inboxnotice.Read(u.Context(), u.plane.Engine.Objects, id)
+		u.check(err)
+		if notice.Plane != fakeplane.RunMachine || notice.Execution.RunID != id {
+			u.Errorf("the notice is %+v, want one of %s for run %s", notice, fakeplane.RunMachine, id)
+		}
 	}
 }
 

@@ -4,8 +4,10 @@ package e2e
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -44,4 +46,22 @@ func (u *upgrade) newestWaitingRollout() (id string) {
 // purpose, because the stack is environment-agnostic in the old release's test app.
 func (u *upgrade) destroyService(account, region string) {
 	u.change("destroy service --app "+u.appWith("service", "service", account, region)+u.inAccount(account), runlog.Counts{Deleted: 1})
+}
+
+// rolloutsAreInTheAuditTrail finds the rollouts that the control plane has refused, and follows an upload to the rollout that it has started.
+func (u *upgrade) rolloutsAreInTheAuditTrail() {
+	records, err := audit.Search(u.Context(), u.plane.Engine.Objects, audit.Filter{Since: u.clock.Now().AddDate(0, 0, -1)}, u.clock.Now())
+	u.check(err)
+
+	for _, refused := range []runlog.Command{audit.Rollout, audit.RolloutRetry, audit.RolloutRevert} {
+		if !slices.ContainsFunc(records, func(h runlog.Header) bool { return h.Command == refused && h.Failure != nil }) {
+			u.Errorf("the audit trail has no refused %s", refused)
+		}
+	}
+
+	upload := slices.IndexFunc(records, func(h runlog.Header) bool { return h.Audit.Flow != "" })
+	if upload < 0 {
+		u.Fatal("the audit trail has no upload with a flow")
+	}
+	u.run("runs show "+records[upload].Audit.StartedRollout, "flow")
 }

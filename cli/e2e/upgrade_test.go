@@ -77,6 +77,10 @@ func TestUpgradeWithDirect(t *testing.T) {
 		}
 		u.historyIsReadable()
 		u.interruptedRunIsRecovered()
+		if u.since("0.12.0") {
+			u.killedImportIsRepeated()
+			u.outdatedOutputIsResolved()
+		}
 		u.sharedSteps()
 		u.change("deploy prefixed --state-prefix team", runlog.Counts{Unchanged: 1})
 		u.change("destroy prefixed --state-prefix team", runlog.Counts{Deleted: 1})
@@ -207,6 +211,9 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		if u.since("0.11.0") {
 			u.securityGroupIsNamed()
 			u.rejectionsAreRecordedOnce()
+		}
+		if u.since("0.12.0") {
+			u.rolloutsAreInTheAuditTrail()
 		}
 		u.sharedSteps()
 		u.waitingRolloutFinishes()

@@ -44,6 +44,8 @@ import (
 // that no lock has expired.
 const upgradeDelay = 25 * time.Minute
 
+const releaseData = "../../internal/testsupport/releases/testdata"
+
 // upgrade is a test fixture that runs the current CLI on the data that an earlier release wrote in one mode.
 type upgrade struct {
 	*testing.T
@@ -89,15 +91,14 @@ func afterUpgrade(t *testing.T, mode releases.Mode, test func(*upgrade)) {
 
 // forEachRelease runs a subtest in a fresh copy of each release's data. It uses the real clock, and does not start the fake AWS.
 func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, written time.Time)) {
-	const data = "../../internal/testsupport/releases/testdata"
-	versions, err := releases.Versions(data)
+	versions, err := releases.Versions(releaseData)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, version := range sample.Few(t, versions) {
 		t.Run(version, func(t *testing.T) {
 			u := &upgrade{T: t, mode: mode, release: version, dir: t.TempDir(), clock: clock.Real{}}
-			written, err := releases.Unpack(data, version, mode, u.dir)
+			written, err := releases.Unpack(releaseData, version, mode, u.dir)
 			u.check(err)
 			t.Chdir(filepath.Join(u.dir, "project"))
 			u.useCache()

@@ -278,6 +278,68 @@ var samples = map[string][]string{
 	"Last account of `--direct`": {`file:cache/slipway/account`},
 	"Configuration":              {`file:project/cdk.json "stateBucket"`, `file:project/lookup/cdk.json "build"`},
 	"Results of context lookups": {`file:project/lookup/cdk.context.json`},
+
+	"Encrypted `NoEcho` values of a resource, and those before each run in the journal": {
+		sidecar + ` .~values"`, sidecar + ` :earlier:`, appWave + ` "stored"`, appWave + ` "sealed"`, appWave + ` "earlierSent"`,
+		`app:passwords/slipway/runs/.*/plan.json "secrets"`,
+	},
+	"Checks at the write":                            {appWave + ` "guards":{"targets"`, appWave + ` "shownRebuilds"`, appRun + `plan.json "rebuiltIndexes"`},
+	"An instance that was stopped before its update": {`app:instance/.*/rollback-journal.json "stopped":true`},
+	"Data that needs a KMS key":                      {`app:keys/slipway/key-users/.*.json`},
+	"Record of what a stack runs":                    {`s3:slipway/deployed/.*.json`, `s3:slipway/prefixes/.*/deployed/.*.json`, `s3:slipway/deployed/.*.json "partly"`},
+	"Source and footprint of a stack's run": {
+		header + ` "provenance"`, header + ` "footprint"`, run + `request.json "provenance"`, run + `request.json "firstStack"`,
+		run + `request.json "ofRollout"`, run + `plan.json "foundEtag"`,
+	},
+	"Secrets that a deploy removes from the state": {appRun + `plan.json "concealment"`},
+	"Masked drift": {appRun + `task.json "masked":true`, appRun + `request.json "showValues"`, appRun + `task.json "sealedReport"`},
+	"Moves, changed outputs and overwritten values of a run, and the findings of `--on-drift`": {
+		event + ` "move":{`, event + ` "overwritten":[`, event + ` "reverted":[`, event + ` "outputs":[`, event + ` "RESOURCE_MOVED"`,
+		event + ` "RESOURCE_DRIFTED"`, event + ` "DRIFT_CHECKED"`, run + `plan.json "outputs":[`,
+	},
+	"Progress of a state command, and the order of migrations":              {event + ` "TASK_PROGRESS"`},
+	"Save during a wave, and a wave of more than 40 items, with `--direct`": {run + `decisions/.* "savesOver"`, run + `decisions/.* "width"`},
+	"States of several stacks":                                              {uploads + `submissions/.* "input":{"stack`, uploads + `reports/.* "states":[`},
+	"Moves that a revert's deploy applies":                                  {appRun + `request.json "prepared"`},
+	"Handler that has received a secret":                                    {event + ` "secretHandler"`},
+	"Links that another resource declares too, and the nested stacks that write a shared setting": {
+		appRun + `plan.json "sharedLinks"`, appWave + ` "sharedLinks"`, appRun + `request.json "writers"`,
+	},
+	"Keys that retained data needs, and a destroy despite weak readers": {
+		appRun + `request.json "keptKeys"`, appRun + `request.json "ignoreWeakReaders"`, appRun + `view.json "keyOf"`,
+	},
+	"Rule on an asset's symbolic links":       {appRun + `request.json "RejectExternalLinks":true`},
+	"Routes that an API's deployments serve":  {`app:routes/.*/sidecar.json "apiSnapshots"`, appRun + `request.json "apis"`, appRun + `plan.json "apis"`},
+	"Digest of a function's code":             {`app:function/.*/state.json "slipwayCode"`},
+	"Removed settings that keep their values": {appRun + `view.json "kept":true`},
+	"Losses, and the consent to them": {
+		run + `view.json "losses":[{`, uploads + `submissions/.* "consented"`, run + `request.json "consented"`, run + `request.json "accepted":[`,
+	},
+	"Consented deletes that are postponed or have failed": {`app:postponed/.*/sidecar.json "consentedDeletes"`, run + `plan.json "consentedDeletes"`},
+	"Consent in a rollout":                                {rollout + `journal/.* "marksLosses"`, rollout + `journal/.* "reviewed":{`},
+	"Allowed changes": {
+		run + `request.json "allowChange"`, `file:project/apps/snapshotless.json "allowChange"`, audit + ` "allowChange"`,
+		`zip:slipway.synth.json "allowChange"`, rollout + `order.json "allowChange"`,
+	},
+	"Changes that are not in force":         {`app:ineffective/operation/.* "notInForce"`, `s3:cdkd/unresolved/.*/state.json "slipwayOutdated"`},
+	"Resources that no run has seen stable": {`app:postponed/.*/sidecar.json "unstable"`, appRun + `plan.json "stable"`},
+	"Failing services, and postponed access": {
+		appRun + `plan.json "failing":true`, run + `plan.json "possible"`, appRun + `plan.json "access":true`, `app:failing/header/.* "unstableTarget"`,
+	},
+	"A cleanup that has deleted data": {header + ` "deletedData"`, `app:cancelled-cleanup/header/.* "deletedData"`},
+	"Open request to Cloud Control":   {`dynamodb:ops#.*/op#Slow "request":"`},
+	"Subjects and messages": {
+		audit + ` "subject"`, audit + ` "message"`, uploads + `submissions/.* "subject":"Open`, uploads + `submissions/.* "message"`,
+		rollout + `order.json "message"`, `zip:slipway.synth.json "subject"`, `zip:slipway.json "message"`,
+	},
+	"Refused rollouts":                                   {audit + ` "command":"rollout"`, audit + ` "rollout-retry"`, audit + ` "rollout-revert"`},
+	"Names of security groups in each plan":              {run + `view.json "securityGroups":{"sg-`},
+	"End of a rollout that has succeeded, for the board": {`dynamodb:run#rollout-.*succeeded`},
+	"Flow of an archive in an inbox, which an earlier control plane refuses": {
+		`zip:slipway.json "flow"`, `zip:slipway.json "environments"`, audit + ` "flow":"`, audit + ` "startedRollout"`,
+	},
+	"Upload from which a rollout deploys": {rollout + `order.json "inbox":{`},
+	"The checksum of a saved plan":        {`file:project/plan.json "digest"`},
 }
 
 // versionSamples has further patterns for one version of a format that has no version field.
@@ -315,6 +377,9 @@ const (
 	header    = `dynamodb:run#.*/header`
 	operation = `dynamodb:ops#.*`
 	localRun  = `sqlite:slipway/runs/[^/]*/`
+	event     = `dynamodb:run#.*/event#.*`
+	appRun    = `app:[^/]*/slipway/runs/[^/]*/`
+	appWave   = appRun + `waves/\d+.json`
 	riskyPlan = `file:project/apps/risky.json`
 )
 
@@ -323,8 +388,10 @@ const (
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
 	`file:project/(cdk.out|lookup|apps)/.*`, `file:project/(flow.yaml|cancelled.yaml|trial.yaml|trial.json|environments.json)`, `ssm:/aws/service/.*`,
-	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`,
+	`zip:(manifest.json|flow.yaml|environments.json|.*\.(template|assets).json|asset\..*)`,
 	`s3:(page.html|moved.html|stored.html|kept.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
+	// The databases of the standalone apps are searched for examples, and their other items need no row.
+	`app:.*`,
 	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
 	// A script that each program writes for itself, under the hash of its content.
@@ -470,6 +537,7 @@ type entry struct {
 	//   - "sqlite:KEY" for a key that exists only in the local database
 	//   - "sqlite:forecast/KEY" for the forecast in a request of the local database, if it has a field which only --local writes
 	//   - "sqlite:header/RUN" and "sqlite:operation/RUN" for an entry of the local run log that has a field which only --local writes
+	//   - "app:NAME/KEY", "app:NAME/header/RUN" and "app:NAME/operation/RUN" for the local database of a standalone app
 	name string
 	// content is the entry's data with all white space removed. For a SQLite database it is only the user_version, written as a JSON field.
 	content string
@@ -500,6 +568,7 @@ func readEntries(t *testing.T, release string) (entries []entry) {
 		addFiles("file:", os.DirFS(dir))
 		if mode == releases.Local {
 			readSandboxObjects(t, filepath.Join(dir, "project/.slipway/slipway.db"), add)
+			readStandaloneApps(t, filepath.Join(dir, "project/apps"), add)
 			continue
 		}
 		cloud, err := fakeaws.Load(filepath.Join(dir, "aws.json"))
@@ -537,12 +606,21 @@ func readEntries(t *testing.T, release string) (entries []entry) {
 	return entries
 }
 
-// readSandboxObjects reads the objects that only --local stores. It uses plain SQL, because opening the store would migrate it.
-func readSandboxObjects(t *testing.T, file string, add func(name string, body []byte)) {
-	db, err := sql.Open("sqlite", file)
+// readStandaloneApps reads the objects and the run logs of the apps that have a local database of their own.
+func readStandaloneApps(t *testing.T, apps string, add func(name string, body []byte)) {
+	files, err := fs.Glob(os.DirFS(apps), "*/.slipway/slipway.db")
 	check(t, err)
-	defer func() { check(t, db.Close()) }()
-	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects
+	for _, file := range files {
+		app, _, _ := strings.Cut(file, "/")
+		readRows(t, filepath.Join(apps, file), "app:"+app+"/", add, `SELECT key, body FROM objects
+			UNION ALL SELECT 'header/' || run_id, body FROM runs
+			UNION ALL SELECT 'operation/' || run_id, body FROM ops`)
+	}
+}
+
+// readSandboxObjects reads the objects that only --local stores.
+func readSandboxObjects(t *testing.T, file string, add func(name string, body []byte)) {
+	readRows(t, file, "sqlite:", add, `SELECT key, body FROM objects
 		WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%' OR CAST(key AS TEXT) LIKE 'cdkd/own-stack/%/state.json'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json' AND CAST(body AS TEXT) LIKE '%"newerCdk"%'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json' AND CAST(body AS TEXT) LIKE '%"revisions"%'
@@ -561,11 +639,20 @@ func readSandboxObjects(t *testing.T, file string, add func(name string, body []
 		UNION ALL SELECT 'operation/' || run_id, body FROM ops
 			WHERE CAST(body AS TEXT) LIKE '%"unstable"%' OR CAST(body AS TEXT) LIKE '%"unsent":"UPDATE"%'
 				OR CAST(body AS TEXT) LIKE '%"WaitedEarlier"%'`)
+}
+
+// readRows adds the keys and bodies that a query of a local database returns. It uses plain SQL, because opening the store would migrate it.
+func readRows(t *testing.T, file, prefix string, add func(name string, body []byte), query string) {
+	db, err := sql.Open("sqlite", file)
+	check(t, err)
+	defer func() { check(t, db.Close()) }()
+
+	rows, err := db.QueryContext(t.Context(), query)
 	check(t, err)
 	for rows.Next() {
 		var key, body []byte
 		check(t, rows.Scan(&key, &body))
-		add("sqlite:"+string(key), body)
+		add(prefix+string(key), body)
 	}
 	check(t, rows.Err())
 }

@@ -8,7 +8,7 @@
 # the release in each mode, and the script packs the results into testdata/VERSION/{local,direct,controlplane}.tar.gz.
 # While you extend the generator, MODES=direct writes only that archive.
 #
-# It needs Linux, unshare, GNU tar and Go. It uses no AWS account and no emulator.
+# It needs Linux, unshare, GNU tar, Git and Go. It uses no AWS account and no emulator.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)

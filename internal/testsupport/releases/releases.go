@@ -58,6 +58,12 @@ const (
 	UploadPartSize = 9
 	// InboxKey is the object key of an archive that was uploaded to an inbox (an S3 prefix where each upload starts a deploy).
 	InboxKey = "inbox/pipeline/app.zip"
+	// FlowInboxKey is the object key of an archive with a flow, in the same inbox.
+	FlowInboxKey = "inbox/pipeline/flow.zip"
+	// Subject is the subject of the commits that the generator deploys.
+	Subject = "Open the shop"
+	// CodeDigest is the digest of the code of the function in the app "function".
+	CodeDigest = "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="
 	// InboxSequencer is the sequencer field of the S3 event notification for the upload to InboxKey.
 	InboxSequencer = "0A"
 	// LongStackName has 120 characters, so it leaves no room for the logical ID in a name of 128 characters unless it is shortened.

@@ -80,11 +80,12 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 	}
 }
 
-// hasEnded reports whether the generator has let a rollout run to its end. It does so for three environments, and a rejection ends one too.
+// hasEnded reports whether the generator has let a rollout run to its end. It does so for some environments and stacks, and a rejection
+// ends one too.
 func hasEnded(order []byte, calls []rollout.Record) bool {
-	hasEnvironment := func(name string) bool { return strings.Contains(string(order), `"`+name+`"`) }
+	hasName := func(name string) bool { return strings.Contains(string(order), `"`+name+`"`) }
 	isRejection := func(call rollout.Record) bool { return strings.Contains(fmt.Sprint(call.Answer), "result:reject") }
-	return slices.ContainsFunc([]string{"trial", "vault", "race"}, hasEnvironment) || slices.ContainsFunc(calls, isRejection)
+	return slices.ContainsFunc([]string{"trial", "vault", "race", "elsewhere", "flowing"}, hasName) || slices.ContainsFunc(calls, isRejection)
 }
 
 // hasProgram reports whether the program with the given name is the one that started a rollout. The current program has no name.

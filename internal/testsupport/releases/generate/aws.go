@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -49,6 +50,8 @@ type account struct {
 	holdingMoves atomic.Bool
 	// holdingState is true while the control plane should get no response when it writes the state of the stack "unsaved".
 	holdingState atomic.Bool
+	// holdingImport is true while --direct should get no response when it writes the state of the stack "unowned". heldImport is set once it waits.
+	holdingImport, heldImport atomic.Bool
 	// holdingRefusal is true while the control plane should get no response when it closes the run of a rollout's rejected step.
 	// heldRefusal is set once it waits.
 	holdingRefusal, heldRefusal atomic.Bool
@@ -83,6 +86,11 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			<-r.Context().Done()
 			return
 		}
+	}
+	if a.holdingImport.Load() && r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/unowned/"+fakeaws.Region+"/state.json") {
+		a.heldImport.Store(true)
+		<-r.Context().Done()
+		return
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	a.Cloud.ServeHTTP(w, r)
@@ -197,6 +205,18 @@ func (a *account) rememberRetained() {
 	check(bootstrap.Remember(context.Background(), &state.Store{Objects: a.state}, "retained", fakeaws.Region, time.Now()))
 }
 
+// deployWideWave creates more resources at once than a control plane could. No service gets more than its own limit.
+func (u *user) deployWideWave() {
+	var resources []string
+	for i := range 25 {
+		name := fmt.Sprint("wide", i)
+		resources = append(resources, `"App`+name+`": `+app(name, `"created"`), `"Secret`+name+`": `+secret(name, `"SecretString": "test"`))
+	}
+	u.writeStack("wide", strings.Join(resources, ",\n"))
+	u.run("deploy --app apps/wide --yes")
+	u.run("destroy --app apps/wide --yes")
+}
+
 func (a *account) save(u *user, stop func() error) {
 	u.write("aws.json", string(must(a.Snapshot())))
 	check(stop())
@@ -212,6 +232,8 @@ func useDirect(u *user) {
 	a.leaveMarksInAWS(u)
 	u.deployThroughCloudControl()
 	a.leaveLiveValues(ctx, u)
+	u.leaveOutdatedOutput()
+	u.deployWideWave()
 	a.deploySealed(u)
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
 	u.run("deploy exported --yes")
@@ -220,6 +242,9 @@ func useDirect(u *user) {
 	must(assetstore.Write(ctx, a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
 	a.publishToCustomStorage(u)
 	a.migrateWithCDKStorage(ctx, u)
-	a.interruptExport(u, func() { u.kill(deployInterrupted, a.awaitSlowResources) })
+	u.releaseTracker()
+	a.interruptExport(u, func() {
+		a.interruptImport(u, func() { u.kill(deployInterrupted, a.awaitSlowResources) })
+	})
 	a.save(u, func() error { return nil })
 }

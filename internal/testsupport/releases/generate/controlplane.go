@@ -3,20 +3,16 @@
 package main
 
 import (
-	"archive/zip"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"log"
-	"log/slog"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
-	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -24,16 +20,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
-	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
-	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -42,6 +35,8 @@ func useControlPlane(u *user) {
 	a := newAccount(u)
 	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
 	a.install(ctx, u)
+	a.rollOutFromInbox(ctx, u, plane)
+	a.refuseRollouts(ctx, u)
 	rejected := u.awaitApprovalOnly()
 	u.deployStacks(a.rememberRetained)
 	must(a.asCaller(ctx).Queries.LatestRollout(ctx))
@@ -52,8 +47,10 @@ func useControlPlane(u *user) {
 	a.findDrift(ctx, u)
 	u.renameGeneratedOutput()
 	u.planWithSecurityGroup()
+	u.deploySavedLoss()
 	a.uploadFunctionCode(ctx, u)
-	u.run("deploy leader follower --yes")
+	u.atCommit().run("deploy leader follower --yes --message launch --allow-change stateful=leader/Leader")
+	u.run("outputs --app apps/store")
 	a.failTwice(ctx, u)
 	u.deployRetainedTables()
 	a.watchOnce(ctx, u, plane.Engine.Log)
@@ -199,7 +196,7 @@ func (a *account) install(ctx context.Context, u *user) {
 		Name: "other accounts", Principals: []string{fakeaws.UserID}, Stacks: []string{"partner*", "service"},
 		Accounts: []string{releases.StagingAccount, releases.PartnerAccount}, Commands: []string{"deploy", "destroy", "approve"},
 		Roles: []admission.Role{{ARN: releases.Role(releases.StagingAccount)}, {ARN: releases.Role(releases.PartnerAccount), ExternalID: "example"}},
-	}, admission.Rule{Name: "the pipeline", Inboxes: []string{"pipeline"}, Stacks: []string{"packaged"}}, admission.Rule{
+	}, admission.Rule{Name: "the pipeline", Inboxes: []string{"pipeline"}, Stacks: []string{"packaged", "flowing"}}, admission.Rule{
 		Name: "previews", Principals: []string{fakeaws.UserID}, Stacks: []string{"*-pr-*"}, Commands: []string{"deploy", "destroy"},
 		Roles: []admission.Role{{ARN: releases.Role(fakeaws.Account)}}, Previews: &admission.Previews{MaxLife: "7d", MaxCount: 5},
 	})
@@ -229,39 +226,6 @@ func (a *account) findDrift(ctx context.Context, u *user) {
 	}))
 	u.fail("drift --app apps/drifted --fail")
 	u.run("destroy --app apps/drifted --yes")
-}
-
-// deployFromInbox uploads an archive to an inbox (an S3 prefix where each upload starts a deploy), as a pipeline would. The archive
-// includes a container image, options and the settings of its synthesis.
-func (a *account) deployFromInbox(ctx context.Context, u *user, plane *fakeplane.Plane) {
-	// Only the synthesis of an app that runs writes its settings into the assembly.
-	u.write("project/apps/pipeline/cdk.json", `{"app": "cp -R ../../cdk.out/. \"$CDK_OUTDIR\"", "output": "../../pipeline"}`)
-	synth := u.command("synth packaged --images")
-	synth.Dir = u.path("project/apps/pipeline")
-	expect(synth, 0)
-	u.write("project/pipeline/slipway.json",
-		`{"version": 1, "stacks": ["packaged"], "options": {"concurrency": 5}, "parameters": {"packaged": {"Size": "from-inbox"}}}`)
-	var archive bytes.Buffer
-	files := zip.NewWriter(&archive)
-	check(errors.Join(files.AddFS(os.DirFS(u.path("project/pipeline"))), files.Close(), os.RemoveAll(u.path("project/pipeline"))))
-	object := fakeaws.NewObject(archive.Bytes())
-	a.With(func(c *fakeaws.Contents) { c.Buckets[fakeplane.UploadsBucket][releases.InboxKey] = object })
-
-	var event trigger.Event
-	event.Detail.Bucket.Name = fakeplane.UploadsBucket
-	event.Detail.Object.Key = releases.InboxKey
-	event.Detail.Object.VersionID = object.Version()
-	event.Detail.Object.Sequencer = releases.InboxSequencer
-	cfg := fakeplane.Config(a)
-	started := must((&trigger.Trigger{
-		Objects: s3store.NewClient(cfg, ""), Executions: sfn.NewFromConfig(cfg), Notices: plane.Engine.Objects, Clock: clock.Real{}, Logger: slog.New(slog.DiscardHandler),
-		Bucket: fakeplane.UploadsBucket, Account: fakeaws.Account, Machine: fakeplane.RunMachine,
-	}).Handle(ctx, []byte(toJSON(event))))
-	await("the run of the inbox", func() bool {
-		_, err := plane.Engine.Log.Header(ctx, started.RunID)
-		return err == nil
-	})
-	u.run("runs watch " + started.RunID)
 }
 
 // createInCloudFormation creates a stack as CloudFormation would have deployed it from migratedTemplate.

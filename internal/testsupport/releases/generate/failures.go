@@ -22,7 +22,6 @@ func (u *user) reuseReplacedResource() {
 
 // exhaustDelete removes a policy that another stack uses. The first deploy uses up the retries of the delete, and the second tries once.
 func (u *user) exhaustDelete() {
-	const exitPartial = 2
 	kept := `"App": ` + app("busy", `"created"`)
 	u.writeStack("busy", kept+`, "Policy": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"ManagedPolicyName": "busy",
 		"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sqs:ListQueues", "Resource": "*"}]}}}`)

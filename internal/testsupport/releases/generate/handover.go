@@ -50,3 +50,20 @@ func (a *account) interruptExport(u *user, meanwhile func()) {
 		meanwhile()
 	})
 }
+
+// releaseTracker leaves a resource of the stack "unowned" that its state lacks.
+func (u *user) releaseTracker() {
+	u.writeStack("unowned", `"App": `+app("unowned", `"created"`)+`, "Tracker": `+tracker("unowned", "unowned"))
+	u.run("deploy --app apps/unowned --yes")
+	u.run("state rm unowned Tracker --yes")
+}
+
+// interruptImport kills the import of that resource before it has saved the state, and so while it holds the lock for imports and moves.
+// It calls meanwhile before the kill.
+func (a *account) interruptImport(u *user, meanwhile func()) {
+	a.holdingImport.Store(true)
+	u.kill("import unowned --app apps/unowned --yes", func() {
+		await("the import to save the state", a.heldImport.Load)
+		meanwhile()
+	})
+}

@@ -70,7 +70,7 @@ func (u *user) retainReadStore() {
 	write("Old", "Retain")
 	u.run("deploy --all --app apps/store --yes --cloud-control all")
 	write("New", "Delete")
-	u.run("deploy store --app apps/store --yes --cloud-control all")
+	u.run("deploy store --app apps/store --yes --cloud-control all" + consenting)
 	write("Old", "Delete")
 }
 

@@ -87,19 +87,29 @@ func (u *user) kill(line string, wait func()) {
 // finish saves the current time in the file "written". It is called after all other data has been written.
 func (u *user) finish() { u.write("written", time.Now().UTC().Format(time.RFC3339)+"\n") }
 
+// patience limits each command and each wait.
+const patience = 3 * time.Minute
+
 func expect(cmd *exec.Cmd, exitCode int) string {
-	var stderr strings.Builder
+	var stdout, stderr strings.Builder
 	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	cmd.Stdout = &stdout
+	check(cmd.Start())
+
+	// A rollout would wait for days if it needed an approval that the scenario does not expect.
+	watchdog := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+	err := cmd.Wait()
+	watchdog.Stop()
+
 	if cmd.ProcessState.ExitCode() != exitCode {
-		log.Fatalf("expected exit code %d, got %v:\n%s%s", exitCode, err, out, &stderr)
+		log.Fatalf("%s: expected exit code %d, got %v:\n%s%s", cmd.Args[1:], exitCode, err, &stdout, &stderr)
 	}
-	return string(out)
+	return stdout.String()
 }
 
 // await polls until a condition holds.
 func await(what string, holds func() bool) {
-	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); !holds(); time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			log.Fatalf("timed out waiting for %s", what)
 		}

@@ -4,15 +4,19 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// This file has the rollouts whose steps never begin, because they are rejected or overtaken.
+// This file has the rollouts whose steps never begin, because they are refused, rejected or overtaken.
 
 // awaitApprovalOnly starts a rollout whose only step waits for an approval, and returns its ID.
 func (u *user) awaitApprovalOnly() string {
@@ -59,4 +63,28 @@ func (a *account) beginRejection(u *user, id string) {
 func closesRefusal(r *http.Request, body []byte) bool {
 	closesHeader := strings.HasPrefix(r.Header.Get("X-Amz-Target"), "DynamoDB") && bytes.Contains(body, []byte(runlog.StatusClosed))
 	return bytes.Contains(body, []byte(audit.RolloutStep)) && (closesHeader || strings.Contains(r.URL.Path, audit.Prefix))
+}
+
+// refuseRollouts leaves the records of a rollout, a retry and a revert that the control plane has refused.
+func (a *account) refuseRollouts(ctx context.Context, u *user) {
+	const rollOut = "rollout run trial.yaml --app apps/refused --environments trial.json --message unwanted"
+	u.writeStack("refused", `"App": `+app("refused", `"created"`))
+	u.write("project/trial.yaml", "environments: {elsewhere: {services: {refused: {}}}}\nsteps: [{type: com.slipway.steps.deploy, environment: elsewhere}]\n")
+	u.write("project/trial.json", toJSON(map[string]any{"elsewhere": map[string]any{"account": "999999999999", "region": fakeaws.Region}}))
+
+	// This rollout begins, and its step is refused.
+	u.fail(rollOut)
+	failed := u.newestRollout()
+
+	// For a moment, no rule names the caller.
+	policy := must(admission.ParsePolicy(must(a.state.Get(ctx, layout.PolicyKey)).Body))
+	closed := policy
+	closed.Rules = slices.DeleteFunc(slices.Clone(policy.Rules), func(r admission.Rule) bool { return len(r.Inboxes) == 0 })
+	a.putPolicy(ctx, closed)
+	u.fail(rollOut)
+	u.fail("rollout retry " + failed)
+	a.putPolicy(ctx, policy)
+
+	// The environment has no earlier version.
+	u.fail("rollout revert flow")
 }

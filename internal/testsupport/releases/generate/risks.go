@@ -59,7 +59,7 @@ func (u *user) saveSkippedSnapshot() {
 	u.writeStack("snapshotless", kept+`, "Database": `+snapshotted)
 	u.run("deploy --app apps/snapshotless --yes")
 	u.writeStack("snapshotless", kept)
-	u.run("plan --app apps/snapshotless --skip-final-snapshot --out apps/snapshotless.json")
+	u.run("plan --app apps/snapshotless --skip-final-snapshot --out apps/snapshotless.json" + consenting)
 }
 
 // reviseTask deploys a new revision of a task definition, which a policy allows to run.

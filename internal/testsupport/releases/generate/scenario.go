@@ -72,7 +72,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.run("cancel " + cancelled)
 	u.fail("runs watch " + cancelled)
 
-	u.run("rollout run flow.yaml --environments environments.json --until-approval" + approvalTimeout)
+	u.run("rollout run flow.yaml --environments environments.json --until-approval --message launch" + approvalTimeout)
 	waiting := u.newestRollout()
 	u.run("runs approve " + waiting + " --comment passed")
 	u.run("runs watch " + waiting + " --until-approval")
@@ -114,7 +114,8 @@ func (u *user) awaitStepApproval(approvalTimeout string) {
 // rotateByRollouts generates three values of a secret, which have 10, 11 and 12 characters. The last two are versions of rollouts.
 func (u *user) rotateByRollouts() {
 	u.run("deploy rotated --yes --parameters Length=10")
-	u.write("project/trial.yaml", "environments: {vault: {services: {rotated: {}}}}\nsteps: [{type: com.slipway.steps.deploy, environment: vault}]\n")
+	u.write("project/trial.yaml", "environments: {vault: {services: {rotated: {}}}}\n"+
+		"steps: [{type: com.slipway.steps.deploy, environment: vault, options: {allowChange: [stateful=rotated/Secret]}}]\n")
 	for _, length := range []string{"11", "12"} {
 		vault := map[string]any{"account": fakeaws.Account, "region": fakeaws.Region, "parameters": map[string]string{"Length": length}}
 		u.write("project/trial.json", toJSON(map[string]any{"vault": vault}))
@@ -150,6 +151,7 @@ func (u *user) stopBackgroundProcess() {
 }
 
 func useLocal(u *user) {
+	u.deployStandaloneApps()
 	u.deployStacks(func() {})
 	u.deployService()
 	u.run("deploy packaged --yes --build")

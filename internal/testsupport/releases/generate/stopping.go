@@ -37,17 +37,22 @@ func (u *user) beginSlowDeploy(name, logicalID string, flags ...string) *exec.Cm
 	cmd.Stderr = os.Stderr
 	check(cmd.Start())
 
-	await("the operation on "+logicalID, func() bool {
-		written, _ := os.ReadFile(u.path("project/" + events)) // The command may not have created the file yet.
+	u.awaitEvent(events, logicalID, runlog.OpStarted)
+	time.Sleep(2 * time.Second)
+	return cmd
+}
+
+// awaitEvent waits until the file of --json-into has an event of a resource.
+func (u *user) awaitEvent(file, logicalID string, event runlog.EventType) {
+	await(string(event)+" of "+logicalID+" in "+file, func() bool {
+		written, _ := os.ReadFile(u.path("project/" + file)) // The command may not have created the file yet.
 		for line := range strings.Lines(string(written)) {
-			if strings.Contains(line, `"logicalId":"`+logicalID+`"`) && strings.Contains(line, `"`+string(runlog.OpStarted)+`"`) {
+			if strings.Contains(line, `"logicalId":"`+logicalID+`"`) && strings.Contains(line, `"`+string(event)+`"`) {
 				return true
 			}
 		}
 		return false
 	})
-	time.Sleep(2 * time.Second)
-	return cmd
 }
 
 // stop sends a signal to a command, and waits until the command has ended.
