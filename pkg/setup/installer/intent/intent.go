@@ -25,4 +25,3 @@ type Storage struct {
 	// MayExist is true if the user may not check whether the resource exists.
 	MayExist bool
 }
-
