@@ -72,6 +72,7 @@ func (e *example) release(p *local.Plane, most int, draw func(time.Duration) tim
 }
 
 func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *testing.T) {
+	sample.Slow(t)
 	draw := sample.Durations(t)
 	wanted := sample.Fewer(t, 30)
 	for round, kills := 0, 0; kills < wanted; round++ {

@@ -30,6 +30,9 @@ func TestRacesAreDeterministic(t *testing.T) { playTwice(t) }
 // playScenarios runs n simulations, unless the -seeds flag sets another number. required names the situations that the test must cover. If
 // at least n simulations run, the test fails unless each of those situations has occurred.
 func playScenarios(t *testing.T, n int, required ...string) {
+	if *seeds == 0 && !*allStories {
+		sample.Slow(t)
+	}
 	if *verbose {
 		fmt.Print(play(t, *seed, Options{Faults: *maxFaults}).History())
 	}

@@ -178,6 +178,7 @@ func TestHistories(t *testing.T) {
 }
 
 func TestASeedIsDeterministic(t *testing.T) {
+	sample.Slow(t)
 	n := runtime.GOMAXPROCS(0)
 	defer runtime.GOMAXPROCS(n)
 	// With seeds 26 and 30, the simulation includes a stack that Slipway 0.2.0 deployed. None of the seeds that the loop below adds covers

@@ -19,6 +19,7 @@ import (
 )
 
 func TestAnAssetOfTwoGigabytesTakesLittleMemory(t *testing.T) {
+	sample.Slow(t)
 	if testing.Short() {
 		t.Skip("it reads 2 GB")
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 const (
@@ -32,6 +34,7 @@ func (b *harness) do(d setupStep) {
 }
 
 func TestServicesTemporarilyRejectReferencesToRecentWrites(t *testing.T) {
+	sample.Slow(t)
 	role := setupStep{typeName: "AWS::IAM::Role", model: `{"RoleName":"r","Path":"/team/",` + trust + `}`}
 	function := setupStep{typeName: "AWS::Lambda::Function", model: `{"FunctionName":"f","Role":` + roleR + `,"Code":{"ZipFile":"x"}}`}
 	for _, c := range []struct {

@@ -99,6 +99,7 @@ func (g minimal) value(p *schema.Property, depth int) any {
 // Every type that Cloud Control can provision is created from the smallest model that its schema accepts, and then read, listed and
 // deleted. While the resource exists, it must have all its identifiers and unconditional attributes.
 func TestEveryProvisionableTypeCompletesItsLifecycle(t *testing.T) {
+	sample.Slow(t)
 	b := newHarness(t, Options{})
 	ctx := context.Background()
 	provisionable, total, passed := 0, 0, 0

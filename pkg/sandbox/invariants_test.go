@@ -59,6 +59,7 @@ var irreversibleProperties = map[string][]string{
 // The test uses the real Cloud Control provider to manage a resource of each type, with every property set. Each operation must either have
 // the correct result, or fail in a way that the plan has warned about.
 func TestEveryCloudControlTypeKeepsTheLifecycleInvariants(t *testing.T) {
+	sample.Slow(t)
 	s := newHarness(t, Options{}).s
 	counts := tally{}
 	for i, name := range schema.Names() {

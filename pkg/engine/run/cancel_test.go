@@ -171,6 +171,7 @@ func TestAFinishedRunCannotBeCancelled(t *testing.T) {
 // back, cleans up and closes. The run always ends soundly, either cancelled or as if nobody had said anything, and the
 // command can be run again.
 func TestACancellationAtAnyMoment(t *testing.T) {
+	sample.Slow(t)
 	for _, s := range stages() {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
@@ -282,6 +283,7 @@ func TestADeploymentIsCancelledBeforeItOpens(t *testing.T) {
 
 // TestACancelledDeploymentAtAnyMoment cancels a deployment of three stacks at every tenth store call.
 func TestACancelledDeploymentAtAnyMoment(t *testing.T) {
+	sample.Slow(t)
 	count := newWorld(t)
 	count.finish(count.submitApp(chain()))
 	for k := 1; k < len(count.faults.names); k += 10 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
@@ -91,6 +92,7 @@ func (c *company) changesNothing(a guardedApp) {
 
 // Release 0.5.0 demanded an approval for each of these deploys.
 func TestOnlyADeployThatChangesNothingSkipsItsApproval(t *testing.T) {
+	sample.Slow(t)
 	for name, test := range map[string]struct {
 		change func(c *company, a *guardedApp)
 		// why is a part of the warning for a plan that shows no changes.

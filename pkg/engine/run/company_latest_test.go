@@ -206,6 +206,7 @@ func TestAnApprovalAndTheLatestDeployCannotBothWin(t *testing.T) {
 
 // Each write of both runs fails once, before or after it has happened. The state machine repeats the step.
 func TestTheLatestDeployWinsAfterAFailureOfEachWrite(t *testing.T) {
+	sample.Slow(t)
 	for _, version := range []string{"new", "deployed"} {
 		for n, reached := 0, true; reached; n++ {
 			if !sample.Has(t, n, math.MaxInt) {

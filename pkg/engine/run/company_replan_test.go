@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
@@ -54,6 +55,7 @@ func (c *company) submitTrusting(who, version string, nested bool, sub run.Submi
 }
 
 func TestAStackThatBroadensWhenItIsPlannedAgainStopsAndAsks(t *testing.T) {
+	sample.Slow(t)
 	const before, after = "111111111111", "999999999999"
 	for _, stack := range []string{"web", "web~Inner"} {
 		for name, test := range map[string]struct{ verdict, then, want string }{

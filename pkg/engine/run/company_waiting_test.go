@@ -12,6 +12,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/runqueue"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -30,6 +31,7 @@ func (c *company) queueEntries() []runqueue.Entry {
 }
 
 func TestAQuickDeployIsNotDelayedByTwentyThatWaitForAWS(t *testing.T) {
+	sample.Slow(t)
 	for _, concurrency := range []int{10, 1000} {
 		t.Run(fmt.Sprint("concurrency ", concurrency), func(t *testing.T) {
 			inCompany(t, concurrency, everybody, func(c *company) {

@@ -84,6 +84,7 @@ func writes(name string) bool {
 
 // TestARunSucceedsAfterAFailedCallIsRetried: the state machine repeats the call that a fault has ended.
 func TestARunSucceedsAfterAFailedCallIsRetried(t *testing.T) {
+	sample.Slow(t)
 	want := map[string]map[string]string{}
 	for _, s := range stages() {
 		w, m := s.world(t)
@@ -102,6 +103,7 @@ func TestARunSucceedsAfterAFailedCallIsRetried(t *testing.T) {
 
 // TestADeadExecutionIsRecovered: the execution ends with the call that breaks, and the janitor comes.
 func TestADeadExecutionIsRecovered(t *testing.T) {
+	sample.Slow(t)
 	each(t, func(t *testing.T, s stage, b breakage) {
 		if !b.dies {
 			return
@@ -117,6 +119,7 @@ func TestADeadExecutionIsRecovered(t *testing.T) {
 
 // TestTheNextRunRecoversADeadOne: nobody comes, until the next run finds the lock.
 func TestTheNextRunRecoversADeadOne(t *testing.T) {
+	sample.Slow(t)
 	each(t, func(t *testing.T, s stage, b breakage) {
 		if !b.dies || b.call%3 != 0 {
 			return // the ways in which it dies are those of the test above

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -355,6 +356,7 @@ func TestAChildWhoseExecutionDiedIsRecoveredByItsParent(t *testing.T) {
 
 // TestADeploymentDiesAnywhere: its own execution ends after any number of calls; its stacks' go on.
 func TestADeploymentDiesAnywhere(t *testing.T) {
+	sample.Slow(t)
 	for after := range 30 {
 		w := newWorld(t, after)
 		w.slow = true // It may also die between two steps of the planner.
@@ -392,6 +394,7 @@ func TestTheRecoveryOfADeploymentReleasesTheLocksOfItsClosedRuns(t *testing.T) {
 
 // TestEverythingDiesAnywhere: the deployment and its stacks.
 func TestEverythingDiesAnywhere(t *testing.T) {
+	sample.Slow(t)
 	for after := range 40 {
 		w := newWorld(t, after)
 		w.slow = true // It may also die between two steps of the planner.
@@ -411,6 +414,7 @@ func TestEverythingDiesAnywhere(t *testing.T) {
 
 // TestADeploymentSurvivesEveryBrokenCall is the counterpart of the test for one stack.
 func TestADeploymentSurvivesEveryBrokenCall(t *testing.T) {
+	sample.Slow(t)
 	w := newWorld(t)
 	w.finish(w.submitApp(chain()))
 	breaking(t, w.faults.names, most, func(t *testing.T, b breakage) {

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -184,6 +185,7 @@ func (w *world) watchLink(k linkKind) *bool {
 }
 
 func TestALinkStaysInForceWhereverItsDeclarationMoves(t *testing.T) {
+	sample.Slow(t)
 	for name, k := range linkKinds() {
 		for _, from := range k.places() {
 			for _, to := range k.places() {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -204,6 +205,7 @@ func (m *machine) answered() bool { return len(m.steps) > 0 }
 // TestABrokenCallInTheLockQueue breaks every store call of two runs that wait, one after the other, in turn: both always get
 // the lock, one after the other, and nothing is left.
 func TestABrokenCallInTheLockQueue(t *testing.T) {
+	sample.Slow(t)
 	serve := func(t *testing.T, b breakage) (w *world, second, third *machine) {
 		w = newWorld(t)
 		first := working(w)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/losslaw"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
@@ -14,6 +15,7 @@ import (
 )
 
 func TestEachEditOfAStatefulTypeKeepsItsDataOrIsRefusedBeforeTheFirstChange(t *testing.T) {
+	sample.Slow(t)
 	for i, typ := range losslaw.Types(t) {
 		t.Run(typ.Name, func(t *testing.T) {
 			t.Parallel()

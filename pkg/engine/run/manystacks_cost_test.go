@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -71,6 +72,7 @@ func importers(version, readers int) app {
 }
 
 func TestWhatAStackReadsDoesNotDependOnTheNumberOfStacks(t *testing.T) {
+	sample.Slow(t)
 	const few, many = 8, 32
 	steps := []struct {
 		name    string

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
 	"github.com/slipway-cdk/slipway/pkg/providers/lastresort"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -48,6 +49,7 @@ func (f *ownStacks) retains(t *testing.T, stacks int) {
 }
 
 func TestATypeWithoutHandlersSurvivesEveryCrash(t *testing.T) {
+	sample.Slow(t)
 	failing := func(r object) object { return object{"Mesh": r, "Bad": topic(object{"DisplayName": ref("Mesh")})} }
 	for name, c := range map[string]struct {
 		resources object

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -112,6 +113,7 @@ func TestARepeatedInvocationPassesThroughTheSameSteps(t *testing.T) {
 }
 
 func TestConsecutiveStepsSurviveEveryBrokenCall(t *testing.T) {
+	sample.Slow(t)
 	for name, template := range map[string]object{"unchanged": before(), "changed": after()} {
 		t.Run(name, func(t *testing.T) {
 			clean, m := inlineStage(t, template)

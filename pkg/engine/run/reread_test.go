@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -31,6 +32,7 @@ var intruders = map[string]func(w *world, was *state.Record){
 // TestACreatedResourceStaysInTheStateWhateverOthersWrite lets another tool write at every point of a run, of its rollback
 // and of its settling.
 func TestACreatedResourceStaysInTheStateWhateverOthersWrite(t *testing.T) {
+	sample.Slow(t)
 	for name, intrude := range intruders {
 		for _, course := range []string{"success", "rollback", "dead"} {
 			t.Run(name+"/"+course, func(t *testing.T) {

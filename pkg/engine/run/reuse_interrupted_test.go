@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -45,6 +46,7 @@ func atEveryWrite(t *testing.T, prepare func() (*world, order), check func(*worl
 }
 
 func TestTheNextRollbackFinishesAKilledOne(t *testing.T) {
+	sample.Slow(t)
 	for name, versions := range map[string][]string{
 		"a reuse":                     {"two"},
 		"a replacement, and back":     {"three", "one"},

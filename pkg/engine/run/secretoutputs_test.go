@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -252,6 +253,7 @@ func TestANestedStackFollowsWhatItImports(t *testing.T) {
 }
 
 func TestASecretOutputArrivesWhicheverCallOfTheVaultBreaks(t *testing.T) {
+	sample.Slow(t)
 	keys := newWorld(t).vault().Sealer
 	play := func(t *testing.T, b breakage) *world {
 		w := newWorld(t, b.name)

@@ -16,6 +16,7 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -186,6 +187,7 @@ func threeWaves() []*assembly.Stack {
 
 // Each request of a first deploy's saves is the last one that reaches AWS, and its response is lost.
 func TestAFirstDeploySurvivesAnInterruptionOfAnySave(t *testing.T) {
+	sample.Slow(t)
 	const writesOfThreeSaves = 6
 	for last := 1; last <= writesOfThreeSaves; last++ {
 		onLaptop(t, []string{"Z z 1"}, func(l *laptop) {

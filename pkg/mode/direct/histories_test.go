@@ -19,6 +19,7 @@ var histories = flag.Int("histories", 40, "play this many histories of two machi
 // These histories run the real process of --direct, which internal/sim replaces with a model. A seed decides the commands and the faults, but
 // not the order of concurrent requests.
 func TestHistoriesOfTwoMachines(t *testing.T) {
+	sample.Slow(t)
 	for i := range *histories {
 		if !sample.Has(t, i, *histories) {
 			continue

@@ -22,6 +22,7 @@ func noSuchKey(r *http.Request) (*http.Response, error) {
 
 // The sweep hides an object from one write, and from up to two further requests for it, which are the reads that check the error.
 func TestASpurious404OfAWriteHangsNothing(t *testing.T) {
+	sample.Slow(t)
 	before := []string{"Updated updated 1"}
 	change := []string{"Updated updated 2", "Created created 1"}
 	isWrite := func(r *http.Request) bool { return r.Method == http.MethodPut || r.Header.Get("If-Match") != "" }

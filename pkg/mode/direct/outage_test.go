@@ -19,6 +19,7 @@ import (
 // The sweep begins after the first response, because a machine that was never online gets its error quickly. It takes every seventh case,
 // unless -args -every 1 is given.
 func TestAFaultOfTheNetworkAtAnyRequestLosesNothing(t *testing.T) {
+	sample.Slow(t)
 	before := []string{"Updated updated 1", "Replaced old 1", "Deleted deleted 1"}
 	change := []string{"Updated updated 2", "Replaced new 1", "Created created 1"}
 	var requests int

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -52,6 +53,7 @@ func TestARecoveryAfterAForcedUnlockDeletesNothing(t *testing.T) {
 
 // Releases 0.3.0 and 0.4.0 could lose these files during an outage.
 func TestADamagedRunDelaysNobodyAndCanBeGivenUp(t *testing.T) {
+	sample.Slow(t)
 	for lost, unknown := range map[string]string{"/ops/B": "B: the outcome of its delete is unknown", "/waves/": "B: the outcome of its delete is unknown", "/decisions/": "can't be saved"} {
 		withInterruptedDelete(t, func(l *laptop) {
 			l.cloud.With(func(c *fakeaws.Contents) {

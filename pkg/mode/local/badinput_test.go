@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -125,6 +126,7 @@ func plainTemplate() object {
 // TestABadTemplateIsRefusedBeforeAnythingIsTouched deploys templates with one mistake each. Each template is tried both as a first deploy
 // and as an update of a deployed stack.
 func TestABadTemplateIsRefusedBeforeAnythingIsTouched(t *testing.T) {
+	sample.Slow(t)
 	good := writeApp(t, map[string]object{"Bad": plainTemplate()}, nil)
 	for _, name := range slices.Sorted(maps.Keys(badTemplates)) {
 		bad := badTemplates[name]

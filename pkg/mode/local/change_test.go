@@ -50,6 +50,7 @@ var changes = map[string][]kinds{
 }
 
 func TestGeneratedAssembliesChangeAsExpectedBetweenVersions(t *testing.T) {
+	sample.Slow(t)
 	specs := must(gen.Assemblies(t.TempDir()))(t)
 	for _, spec := range sample.Few(t, specs) {
 		if spec.Versions < 2 {

@@ -40,6 +40,7 @@ type contender struct {
 }
 
 func TestTwoDeploysOfOneStackExcludeEachOther(t *testing.T) {
+	sample.Slow(t)
 	const rounds = 20
 	asm := smallApp(t, "Shared")
 	draw := sample.Durations(t)

@@ -18,6 +18,7 @@ import (
 )
 
 func TestGeneratedAssembliesDeployRedeployAndDestroy(t *testing.T) {
+	sample.Slow(t)
 	specs := must(gen.Assemblies(t.TempDir()))(t)
 	if len(specs) < 30 {
 		t.Fatalf("%d assemblies were generated, at least 30 are wanted", len(specs))

@@ -198,6 +198,7 @@ type crashPhase struct {
 // TestDeployAfterACrashFinishesAndDuplicatesNothing kills a process before a provider call, between a call and the recording of its result,
 // and between the engine's own writes. It then deploys again, with no special flag and without waiting for a lock or lease to expire.
 func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
+	sample.Slow(t)
 	began := time.Now()
 	operations := map[string]bool{}
 	kills := 0
@@ -337,6 +338,7 @@ func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 // TestACrashDuringRecoveryIsRecoveredToo interrupts a run, and then also kills the process that recovers that run. It repeats this for each
 // write and provider call of the recovery.
 func TestACrashDuringRecoveryIsRecoveredToo(t *testing.T) {
+	sample.Slow(t)
 	change := crashPhases(t)[1]
 	first := childSpec{Assembly: change.asm.Dir, Command: change.command, Options: crashOptions, Die: "after create Queue"}
 	first.Dir = t.TempDir()
@@ -387,6 +389,7 @@ func TestACrashDuringRecoveryIsRecoveredToo(t *testing.T) {
 
 // TestACrashWhileRollingBackIsFinishedByTheNextDeploy kills a process at each step of a rollback.
 func TestACrashWhileRollingBackIsFinishedByTheNextDeploy(t *testing.T) {
+	sample.Slow(t)
 	change := crashPhases(t)[1]
 	const fault = "create New"
 	dir := t.TempDir()

@@ -75,6 +75,7 @@ func retriedErrors(t *testing.T, p *Plane, asm *assembly.Assembly, command runlo
 }
 
 func TestDeploysAndDestroysSurviveEventualConsistency(t *testing.T) {
+	sample.Slow(t)
 	seeds := uint64(sample.Count(t, 24))
 	if testing.Short() {
 		seeds = 4

@@ -149,6 +149,7 @@ func leftOver(t *testing.T, p *Plane, stack string) []string {
 }
 
 func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
+	sample.Slow(t)
 	for _, step := range sample.Few(t, []string{
 		"create New", "create Queue", "update Topic", "update Name", "update Policy", "update Function", "update Seed",
 	}) {
@@ -260,6 +261,7 @@ func TestWithoutRollbackTheNextDeployResumes(t *testing.T) {
 }
 
 func TestTransientFaultsAreRetried(t *testing.T) {
+	sample.Slow(t)
 	t.Parallel() // This test spends most of its time waiting.
 	for _, kind := range []provider.Kind{provider.KindThrottled, provider.KindUnavailable, provider.KindConflict} {
 		t.Run(string(kind), func(t *testing.T) {
@@ -293,6 +295,7 @@ func TestTransientFaultsAreRetried(t *testing.T) {
 }
 
 func TestPersistentFaultsFail(t *testing.T) {
+	sample.Slow(t)
 	t.Parallel() // This test spends most of its time waiting.
 	for kind, tries := range map[provider.Kind]int{
 		provider.KindAccessDenied: 1, provider.KindInvalid: 1, provider.KindAlreadyExists: 1, provider.KindFailed: 1, provider.KindUnavailable: 11,

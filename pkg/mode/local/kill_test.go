@@ -144,6 +144,7 @@ func (v victim) kill(t *testing.T, step int, moment time.Duration) bool {
 // TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext kills the real CLI with SIGKILL while a slow sandbox is processing its requests,
 // and then deploys again. A kill counts only if a resource operation was in progress.
 func TestADeployThatIsKilledAtAnyMomentIsFinishedByTheNext(t *testing.T) {
+	sample.Slow(t)
 	kills := fromEnvironment(t, killsVariable, sample.Count(t, defaultKills))
 	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
 	chance := rand.New(rand.NewPCG(uint64(seed), 1))

@@ -125,6 +125,7 @@ func TestNestedStacksAreDeployedChangedAndDestroyed(t *testing.T) {
 
 // A failure at any nesting level rolls back all the stacks.
 func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
+	sample.Slow(t)
 	for _, first := range sample.Few(t, []bool{true, false}) {
 		for _, step := range []string{
 			"create Own", "create Only1", "create Only2", "create Reader", "create Linked", "create InKid", "create G",
@@ -170,6 +171,7 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 
 // Rolling back the parent reverts the nested stacks' changes. Deploying the parent again resumes those changes instead.
 func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
+	sample.Slow(t)
 	for _, step := range sample.Few(t, []string{"update Reader", "update G", "create Only2", "update T"}) {
 		for _, first := range []bool{false, true} {
 			if first && strings.HasPrefix(step, "update") {
@@ -275,6 +277,7 @@ func TestASecretReachesANestedStackAndNothingElse(t *testing.T) {
 }
 
 func TestUnsafeMovesBetweenAParentAndItsNestedStackAreRefused(t *testing.T) {
+	sample.Slow(t)
 	named := resource("AWS::SNS::Topic", object{"TopicName": "fixed"})
 	table := resource("AWS::DynamoDB::Table", object{
 		"KeySchema":            []any{object{"AttributeName": "id", "KeyType": "HASH"}},

@@ -46,6 +46,7 @@ func nextCommands(asm *assembly.Assembly) []nextCommand {
 // TestAnyCommandAfterAKillLeavesAConsistentState kills deploys at random moments and follows each with one of the commands
 // that people would type next.
 func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
+	sample.Slow(t)
 	kills := fromEnvironment(t, killsVariable, sample.Fewer(t, defaultKills))
 	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
 	chance := rand.New(rand.NewPCG(uint64(seed), 2))

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/asl"
@@ -100,6 +101,7 @@ func markedTemplate(version int) object {
 // several kinds of failure, rolls back and destroys. It then checks that the marker appears in no user-visible output, and in no stored
 // data of a run except the run's working files.
 func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
+	sample.Slow(t)
 	var logs lockedBuffer
 	f := &faults{}
 	dir := t.TempDir()

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -158,6 +159,7 @@ var (
 )
 
 func TestARenamedPolicyStaysInForce(t *testing.T) {
+	sample.Slow(t)
 	for _, k := range slotKinds {
 		t.Run(k.typeName, func(t *testing.T) {
 			a := newSlotAccount(t)

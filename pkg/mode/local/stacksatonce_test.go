@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestStackConcurrencyIsLimited(t *testing.T) {
+	sample.Slow(t)
 	parameters := func(n int) object {
 		resources := object{}
 		for i := range n {

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/smithy-go"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -129,6 +130,7 @@ func TestAPolicySeesBooleansAndTheValuesOfParameters(t *testing.T) {
 }
 
 func TestASlotHasOneOwnerAlthoughAParameterNamesItsTarget(t *testing.T) {
+	sample.Slow(t)
 	for _, k := range slotKinds {
 		t.Run(k.typeName, func(t *testing.T) {
 			a := newSlotAccount(t)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -81,6 +82,7 @@ var unattendedDeploys = map[string]func(s *staging, files map[string]string) str
 }
 
 func TestAControlPlaneLosesNoDataWithoutConsent(t *testing.T) {
+	sample.Slow(t)
 	const key = `, "BillingMode": "PAY_PER_REQUEST", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
 		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]`
 	stores := []struct{ typeName, properties string }{

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/appsettings"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
@@ -183,6 +184,7 @@ func TestAnUploadWithAFlowGoesAllTheWayToProduction(t *testing.T) {
 }
 
 func TestABrokenOrForbiddenFlowIsARefusedRunWithARecord(t *testing.T) {
+	sample.Slow(t)
 	type files = map[string]string
 	beside := func(key string) files {
 		return files{"slipway.json": `{"version": 1, "flow": "flow.yaml", ` + key + `}`}
@@ -422,6 +424,7 @@ func (s failingObjects) Put(ctx context.Context, key string, body []byte, c obje
 }
 
 func TestARolloutStartsOnceWhereverItsFunctionCrashes(t *testing.T) {
+	sample.Slow(t)
 	for _, made := range []bool{false, true} {
 		for writes := range 8 {
 			t.Run(fmt.Sprintf("write %d, made: %t", writes, made), func(t *testing.T) {

@@ -26,6 +26,7 @@ import (
 // The engine's test of this law gives each edit and each policy a stack of its own. A control plane costs more, so here a type has one
 // stack, and submissions and rollouts take turns on it. The type's index and the seed choose the policy, the nesting and the turns.
 func TestEachEditOfAStatefulTypeKeepsItsDataOrIsRefusedThroughAControlPlane(t *testing.T) {
+	sample.Slow(t)
 	for i, typ := range losslaw.Types(t) {
 		n := i + int(sample.Seed(t)%1000)
 		c := losslaw.Cases(n, typ)[n/2%2]

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -204,6 +205,7 @@ func TestAStacksDetailsHaveItsRecordAndItsFreezes(t *testing.T) {
 }
 
 func TestTheBoardAdvisesNoApprovalThatAFreezeWouldRefuse(t *testing.T) {
+	sample.Slow(t)
 	const freeze = `{"reason":"the sale","until":"2999-01-01T00:00:00Z","accounts":["` + productionAccount + `"],"except":["%s"]}`
 	for name, test := range map[string]struct {
 		steps   []string

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -357,6 +358,7 @@ func TestWithoutTheSettingNoDeployIsSuperseded(t *testing.T) {
 }
 
 func TestThreeMergesThatWaitAtProductionNeedOneApproval(t *testing.T) {
+	sample.Slow(t)
 	for name, flow := range map[string][]string{
 		"without stages": {toStaging, toProduction},
 		"with stages":    {revertingStage(toStaging), strings.Replace(revertingStage(toProduction), "last", "production", 1)},

@@ -3,6 +3,7 @@ package remote_test
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -27,6 +28,7 @@ func (p *pipeline) beginRevert(environment string) *merge {
 }
 
 func TestARejectedRevertLeavesTheRunningVersionComplete(t *testing.T) {
+	sample.Slow(t)
 	p := newPipeline(t, false)
 	running := p.merge("second", toProduction)
 	running.approve()

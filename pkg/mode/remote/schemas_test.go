@@ -63,6 +63,7 @@ func inBothModes(t *testing.T, name string, h hidden, test func(*agedWorld)) {
 }
 
 func TestWhatOnlyTheRegistryHasIsDeployed(t *testing.T) {
+	sample.Slow(t)
 	if !inOwnProcess(t) {
 		return
 	}
@@ -206,6 +207,7 @@ func TestWithoutTheRegistry(t *testing.T) {
 }
 
 func TestTheSandboxAssumesWhatANewerCDKWrites(t *testing.T) {
+	sample.Slow(t)
 	if !inOwnProcess(t) {
 		return
 	}

@@ -55,6 +55,7 @@ func open(endpoint string, clk clock.Clock) *cloudcontrol.Provider {
 
 // TestConformance runs the lifecycle of resources through the real Cloud Control client, with both slow and instant operations.
 func TestConformance(t *testing.T) {
+	sample.Slow(t)
 	t.Run("operations take time", func(t *testing.T) {
 		clk := clocktest.NewFake(start)
 		endpoint := serve(t, sandbox.Options{Speed: 1, Clock: clk})

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
@@ -40,6 +41,7 @@ func keeping(s request.Stack) request.Stack {
 }
 
 func TestACrashedMigrationDoesNotLoseItsAssetStorage(t *testing.T) {
+	sample.Slow(t)
 	// A migration without the flag writes what release 0.6.0 does.
 	for name, c := range map[string]struct{ beginsWithFlag, abort bool }{
 		"finished without the flag": {true, false}, "aborted": {true, true}, "begun without the flag": {false, false},

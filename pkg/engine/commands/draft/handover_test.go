@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudformation"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -76,6 +77,7 @@ var handovers = map[runlog.Command]struct{ prepare, before, after func(*world) }
 }
 
 func TestACrashedHandoverCanBeFinishedOrAborted(t *testing.T) {
+	sample.Slow(t)
 	for command, c := range handovers {
 		for how, abort := range map[string]bool{"finished": false, "aborted": true} {
 			t.Run(string(command)+" "+how, func(t *testing.T) {
