@@ -141,7 +141,8 @@ func keptWaitsNotice(kept []waits.Wait, who string, unlock diag.Command) diag.Te
 	if slices.ContainsFunc(kept, func(w waits.Wait) bool { return w.Action == plan.ActionDelete }) {
 		except = ", except for a delete that Cloud Control has accepted"
 	}
-	return diag.Sayf("The run may have to wait for %s. If that does not end, %s can give it up with %s%s.", waits.Describe(kept, waits.Wait.Name), who, unlock, except)
+	return diag.Sayf("The run may have to wait for %s. If that does not end, %s can give it up with %s%s.",
+		waits.Describe(kept, waits.Wait.Name), who, unlock, except)
 }
 
 // recoverIfNoRun closes the interrupted runs that have changed no stack, if err says that the stack has no run. A deployment starts a run for

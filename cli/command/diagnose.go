@@ -130,10 +130,7 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 // diagnosis repeats these flags in the commands that it suggests. pause is nil for the console, whose page asks again by itself.
 func (b *backend) diagnosisReader(pause diagnosis.Pause) diagnosis.Reader {
 	r := diagnosis.Reader{Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
-	r.WithRequest = func(runID, line string) (string, bool) {
-		completed, known := b.requests.CompleteCommand(runID, diag.Say("`" + line + "`").WithSpelled().Advised[0].Command)
-		return completed.Line(), known
-	}
+	r.WithRequest = b.requests.CompleteCommand
 	if b.evidence != nil {
 		r.Fetch = b.evidence(*b.global, pause).Remembering(b.Clock)
 	}

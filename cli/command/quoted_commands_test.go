@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // hole stands for a part of a message that is only known at run time.
@@ -26,10 +28,11 @@ const hole = "\x00"
 var (
 	// quotedOrBegun also matches a command that a later statement ends.
 	quotedOrBegun = regexp.MustCompile("`(slipway [a-z][^`\n]*)(`|$)")
+	hasCommands   = regexp.MustCompile("`slipway |diag\\.Slipway")
 	formatVerb    = regexp.MustCompile(`%(\[\d\])?[sdqv]`)
 )
 
-// messagesIn returns the strings of a Go file, with each concatenation as one.
+// messagesIn returns the strings of a Go file, with each concatenation as one, and the commands that it builds, in backquotes.
 func messagesIn(path string) (messages []string, _ error) {
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
@@ -49,6 +52,13 @@ func messagesIn(path string) (messages []string, _ error) {
 		return hole
 	}
 	collect = func(n ast.Node) bool {
+		if call, isCall := n.(*ast.CallExpr); isCall {
+			if words := builtCommand(call, text); words != nil {
+				messages = append(messages, "`"+strings.Join(words, " ")+"`")
+				return false
+			}
+		}
+
 		sum, isSum := n.(*ast.BinaryExpr)
 		literal, isLiteral := n.(*ast.BasicLit)
 		if (isSum && sum.Op == token.ADD) || (isLiteral && literal.Kind == token.STRING) {
@@ -59,6 +69,24 @@ func messagesIn(path string) (messages []string, _ error) {
 	}
 	ast.Inspect(file, collect)
 	return messages, nil
+}
+
+// builtCommand returns the words of a call of diag.Slipway and of the methods that follow it, or nil for any other call.
+func builtCommand(call *ast.CallExpr, text func(ast.Expr) string) (words []string) {
+	method, isMethod := call.Fun.(*ast.SelectorExpr)
+	if !isMethod {
+		return nil
+	}
+
+	if types.ExprString(method) == "diag.Slipway" {
+		words = []string{"slipway"}
+	} else if receiver, isCall := method.X.(*ast.CallExpr); isCall {
+		words = builtCommand(receiver, text)
+	}
+	if words == nil {
+		return nil
+	}
+	return append(words, collections.Map(call.Args, text)...)
 }
 
 // parseQuoted parses a command with the real flags. A hole may be a value, a further word, a flag, a subcommand or nothing.
@@ -100,8 +128,8 @@ func parseCommand(words []string) error {
 	return errors.Join(cmd.ValidateArgs(cmd.Flags().Args()), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
 }
 
-// TestInRepoEveryCommandThatAMessageQuotesParses parses each slipway command that the source has in backquotes with the real flags, and
-// checks its number of arguments.
+// TestInRepoEveryCommandThatAMessageQuotesParses parses each slipway command that the source builds or has in backquotes with the real
+// flags, and checks its number of arguments.
 func TestInRepoEveryCommandThatAMessageQuotesParses(t *testing.T) {
 	t.Parallel()
 	where := map[string]string{}
@@ -117,7 +145,7 @@ func TestInRepoEveryCommandThatAMessageQuotesParses(t *testing.T) {
 			return nil
 		}
 		source, err := os.ReadFile(path)
-		if err != nil || !strings.Contains(string(source), "`slipway ") {
+		if err != nil || !hasCommands.Match(source) {
 			return err
 		}
 		messages := []string{formatVerb.ReplaceAllString(string(source), hole)}

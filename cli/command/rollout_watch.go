@@ -108,7 +108,7 @@ func (rc rolloutClient) showSlowOperations(ctx context.Context, r *views.Rollout
 
 	open := eventlog.Log{Store: rc.plane.Log()}.OpenOperations(ctx, r.Events)
 	open = slices.DeleteFunc(open, func(w waits.Wait) bool { return now.Sub(w.StartedAt) < slowOperation })
-	if text := slow.news.Of(open, now); text != "" {
+	if text := slow.news.Of(open, now); text.Plain != "" {
 		rc.streams.Notice("The rollout waits for %s", text)
 	}
 }

@@ -98,7 +98,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 	}
 	if request, known := inv.requests.Load(h.Root); known {
 		withRequest := func(advised diag.Command) diag.Command { return request.Complete(inv.cmd.Root(), advised) }
-		doc.SetNext(doc.Advised.Of(doc.Next).WithSpelled().Complete(withRequest))
+		doc.SetNext(doc.Advised.Of(doc.Next).Complete(withRequest))
 	}
 	if inv.json {
 		doc.Simulated = inv.Streams.Simulated

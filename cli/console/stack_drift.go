@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -155,7 +154,7 @@ func (s *Server) driftTabOf(w *watchedStack, runs *history) (tab driftTab) {
 			}
 		}
 		if len(deleted) > 0 {
-			advice = append(advice, diag.Say(tasks.AdviceForDeleted(check.Stack, deleted...)).WithSpelled().Complete(s.options.Complete).Plain)
+			advice = append(advice, tasks.AdviceForDeleted(check.Stack, deleted...).Complete(s.options.Complete).Plain)
 		}
 	}
 

@@ -74,11 +74,11 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 		part("attempts", fmt.Sprint(c.Attempts))
 	}
 	part("requests", strings.Join(collections.Map(c.Requests, func(r requestlog.Request) string { return Clean(r.String()) }), "\n"))
-	part("why", s.hint(c.Detail, nil))
+	part("why", s.hint(c.Detail, c.Advised))
 	for _, e := range c.Evidence {
 		part("from AWS", evidenceText(e))
 	}
-	part("next", s.hint(c.Advice, nil))
+	part("next", s.hint(c.Advice, c.Advised))
 	for _, command := range c.Commands { // Commands are not wrapped, so that they can be copied.
 		fmt.Fprintln(s.Out.Writer, margin+p.cyan(Clean(command)))
 	}

@@ -157,7 +157,7 @@ func (s *Streams) DriftAdvice(r tasks.DriftReport) {
 	for _, stack := range r.Stacks {
 		modified = modified || stack.Count(tasks.Modified) > 0
 		recordable = recordable || slices.ContainsFunc(stack.NotCompared, tasks.NotCompared.Recordable)
-		if advice := stack.AdviceForDeleted(); advice != "" {
+		if advice := stack.AdviceForDeleted(); advice.Plain != "" {
 			s.Notice("%s", advice)
 		}
 	}

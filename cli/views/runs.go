@@ -346,4 +346,7 @@ func (s *Streams) cause(e RunEntry, margin string) {
 }
 
 // SetNext replaces the suggested next step.
-func (d *RunDetailDocument) SetNext(next diag.Text) { d.Next, d.Advised = next.Plain, next.Advised }
+func (d *RunDetailDocument) SetNext(next diag.Text) {
+	d.Next = next.Plain
+	d.Advised = next.Advised
+}

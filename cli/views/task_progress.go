@@ -37,7 +37,7 @@ type taskProgress struct{ streams *Streams }
 
 func (v taskProgress) Events(list []runlog.Event) {
 	for _, e := range list {
-		v.streams.Notice("%s: %s", e.Command, e.Message)
+		v.streams.Notice("%s: %s", e.Command, e.Advised.Of(e.Message))
 	}
 }
 

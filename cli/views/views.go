@@ -168,7 +168,7 @@ func (s *Streams) Filter(through func(io.Writer) io.Writer) {
 
 // hint returns a message with its advised commands as the user has to type them.
 func (s *Streams) hint(message string, advised diag.Advised) string {
-	return advised.Of(message).WithSpelled().Complete(s.Complete).Plain
+	return advised.Of(message).Complete(s.Complete).Plain
 }
 
 // isSet reports whether an environment variable's value means true. As in CI systems, that is any value except "", "0" and "false".

@@ -172,7 +172,8 @@ func published(a assembly.Asset, size int64, to []Location) Outcome {
 	if IsEmptyZip(contentType(a), size) {
 		reason := diag.Say("the archive of ", label(a), " is empty; if its bundling was interrupted, delete ", a.Path,
 			", run ", diag.Slipway("publish-assets"), " and deploy again")
-		out.Reason, out.Advised = reason.Plain, reason.Advised
+		out.Reason = reason.Plain
+		out.Advised = reason.Advised
 	}
 	return out
 }

@@ -74,7 +74,8 @@ type Consent struct {
 
 // SetInstead sets the command that loses nothing.
 func (l *Loss) SetInstead(command diag.Command) {
-	l.Instead, l.Advised = command.Line(), diag.Say(command).Advised
+	l.Instead = command.Line()
+	l.Advised = diag.Say(command).Advised
 }
 
 // InsteadText returns Instead as a part of a message.

@@ -51,7 +51,8 @@ func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostic
 	way := "to"
 	command := "export"
 	if h.Command == "import" {
-		way, command = "from", "migrate"
+		way = "from"
+		command = "migrate"
 	}
 	return diag.Diagnostics{{
 		Severity: severity, Code: "stack_in_transit", Stack: name, Summary: "stack " + name + " is being migrated " + way + " CloudFormation",

@@ -110,7 +110,7 @@ func (f modeFlag) appliesTo(c diag.Command) bool {
 		approvesRun := c.Path == "runs approve" && slices.ContainsFunc(c.Operands(), run.ValidRunID)
 		return !approvesRun
 	case f.name == "account":
-		return !addrs.NamesOtherAccount(c.Stacks(), f.value)
+		return !addrs.NamesOtherAccount(c, f.value)
 	case f.onlyFor != "":
 		return c.Path == f.onlyFor
 	case f.unlessIn != "":

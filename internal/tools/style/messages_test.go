@@ -33,8 +33,8 @@ var readOtherWords = []string{
 
 // readNames lists the functions that look for something in our messages that a rewording keeps.
 var readNames = []string{
-	// a command or a flag
-	"diagnosis.commandsIn", "durable.inPlace", "durable.stepAdvice", "suggest.Complete",
+	// a flag, or the file of moves
+	"durable.stepAdvice",
 	// a name, an ARN or a value
 	"constructnames.References", "constructnames.reword", "diagnosis.leadOf", "durable.cause", "planner.causes", "secrets.maskWord", "views.warningText",
 	"secret.Text", "secret.replace", "texts.Covers",
@@ -44,7 +44,8 @@ var readNames = []string{
 	// a rollout's reason, which is a code
 	"durable.auditOfRevert", "durable.causeOf", "eventlog.HasReason", "eventlog.codeOf", "spec.Code", "views.flowDiagnostic",
 	// the same message
-	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "executor.reportWait", "secrets.changeProgress",
+	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "durable.warnOnce", "executor.reportWait", "secrets.changeProgress",
+	"waits.Of",
 }
 
 // readStarlark lists the functions that keep a mistake in a flow from being shown twice. They recognize it by the words of the Starlark
@@ -52,7 +53,7 @@ var readNames = []string{
 var readStarlark = []string{"flowcheck.mentions", "flowcheck.mentionsAt"}
 
 // messageFields are the names of the fields that hold a text for people, if their type is string.
-var messageFields = []string{"Summary", "Detail", "Next", "Message", "FullMessage", "Reason", "Note", "Error", "Warning", "Skipped", "Advice"}
+var messageFields = []string{"Summary", "Detail", "Next", "Message", "FullMessage", "Reason", "Note", "Error", "Warning", "Skipped", "Advice", "Plain"}
 
 // searches matches the functions of the standard library that look for words in a text.
 var searches = regexp.MustCompile(`^(strings\.(Contains|Count|Cut|CutPrefix|CutSuffix|EqualFold|HasPrefix|HasSuffix|Index|LastIndex|Replace|ReplaceAll|Split|SplitN|SplitSeq|TrimPrefix|TrimSuffix)|slices\.(Contains|Index)|fmt\.Sscanf|\(\*regexp\.Regexp\)\.(Find|Match|Replace)\w+)$`)

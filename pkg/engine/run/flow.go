@@ -106,7 +106,8 @@ func (e *Engine) noteStoredRollout(ctx context.Context, h *runlog.Header) error 
 	h.Failure.Detail = h.Interruption() + "; no rollout was started"
 	if stored {
 		detail := diag.Say(h.Interruption(), "; its rollout may have started, which ", diag.Slipway("runs show", req.RolloutID()), " shows")
-		h.Failure.Detail, h.Failure.Advised = detail.Plain, detail.Advised
+		h.Failure.Detail = detail.Plain
+		h.Failure.Advised = detail.Advised
 	}
 	return err
 }

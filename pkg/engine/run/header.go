@@ -72,8 +72,10 @@ func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.F
 		ev := runstore.RunEvent(h, 0, runlog.Warned)
 		ev.ID = runlog.EventID(0, fmt.Sprintf("warning%03d", i), runlog.Warned, 0)
 		ev.Code = d.Code
-		ev.LogicalID, ev.Origin = d.LogicalID, d.Origin
-		ev.Message, ev.Advised = d.Error(), d.Advised
+		ev.LogicalID = d.LogicalID
+		ev.Origin = d.Origin
+		ev.Message = d.Error()
+		ev.Advised = d.Advised
 		list = append(list, ev)
 	}
 	e.events().Write(ctx, list...)

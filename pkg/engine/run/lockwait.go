@@ -77,7 +77,9 @@ func (e *Engine) awaitRecovery(ctx context.Context, h runlog.Header, seconds int
 	why := runlog.Waiting{For: runlog.ForLock, Reason: "an interrupted run of the stack is being recovered"}
 	if previous, err := e.Log.Head(ctx, h.Stack); err == nil && previous != "" {
 		open, _ := waits.Of(ctx, e.Log, previous) // Events are best effort.
-		why.Reason = texts.JoinNonEmpty(", which waits for ", why.Reason, waits.Describe(open, waits.Wait.String))
+		described := waits.Describe(open, waits.Wait.String)
+		why.Reason = texts.JoinNonEmpty(", which waits for ", why.Reason, described.Plain)
+		why.Advised = described.Advised
 	}
 	e.events().Write(ctx, runstore.WaitEvent(h, why))
 

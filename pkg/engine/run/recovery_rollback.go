@@ -2,14 +2,12 @@ package run
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -42,8 +40,7 @@ func (e *Engine) recoverBeforeRollback(ctx context.Context, req request.Request,
 			return diag.Diagnostics{{
 				Severity: diag.Error, Code: codes.StackBusy, Summary: "what an interrupted run has begun on stack " + s.Name + " is not recovered yet",
 				Detail: "the recovery has to wait for an operation",
-				Next:   fmt.Sprintf("Roll back again in %s. `slipway runs show %s` shows the operation.", pause, addrs.InCommand(s.StackRef)),
-			}}, nil
+			}}.WithNext("Roll back again in ", pause, ". ", diag.Slipway("runs show").On(s.StackRef), " shows the operation."), nil
 		}
 		if err := e.Clock.Sleep(ctx, pause); err != nil {
 			return nil, err
@@ -84,7 +81,8 @@ func (e *Engine) tryRecoveryForRollback(ctx context.Context, req request.Request
 		if running, err := e.runs().Running(ctx, h); err == nil && !running {
 			refused[0].Summary = "the rollback of stack " + s.Name + " can't be planned until an interrupted run is recovered"
 			refused[0].Detail = "run " + holder + " has died before it has listed its changes, and a dry run recovers nothing"
-			refused[0].Next = "Run `slipway rollback " + addrs.InCommand(s.StackRef) + "`. It recovers that run, shows the plan, and asks before it reverts anything."
+			refused[0] = refused[0].WithNext("Run ", diag.Slipway("rollback").On(s.StackRef),
+				". It recovers that run, shows the plan, and asks before it reverts anything.")
 		}
 		return refused, 0, nil
 	}
@@ -93,8 +91,8 @@ func (e *Engine) tryRecoveryForRollback(ctx context.Context, req request.Request
 	if err != nil || free || wait > 0 {
 		return nil, wait, err
 	}
-	if why := waits.WhyStillLocked(ctx, e.Log, held.Owner); why != "" {
-		refused[0].Next = "Roll back when that run has ended. " + why
+	if why := waits.WhyStillLocked(ctx, e.Log, held.Owner); why.Plain != "" {
+		refused[0] = refused[0].WithNext("Roll back when that run has ended. ", why)
 	}
 	return refused, 0, nil
 }

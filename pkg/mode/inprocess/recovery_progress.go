@@ -46,8 +46,8 @@ func (p *Plane) reportWaits(ctx context.Context, runID string) {
 	var news waits.News
 	for pause := firstReport; wall.Sleep(ctx, pause) == nil; pause = min(2*pause, maxReportPause) {
 		open, _ := waits.Of(ctx, p.Log(), runID) // The next round reads them again.
-		if text := news.Of(open, wall.Now()); text != "" {
-			p.notify("The recovery waits for " + text)
+		if text := news.Of(open, wall.Now()); text.Plain != "" {
+			p.notify("The recovery waits for ", text)
 		}
 	}
 }

@@ -191,7 +191,8 @@ func (r judgedRisk) ofSwitch(s diff.Switch) plan.Loss {
 
 	loss := r.loss(plan.LossSwitched, fate, left)
 	loss.PhysicalID = s.FromID
-	loss.Instead, loss.Advised = "", nil
+	loss.Instead = ""
+	loss.Advised = nil
 	if s.Property != "" {
 		loss.Properties = []string{s.Property}
 	}

@@ -4,37 +4,39 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // kindAssetStorage is the Cause.Kind for an asset whose bucket or repository does not exist.
 const kindAssetStorage = "missing-asset-storage"
 
-var (
-	// storageNotFound matches the errors that S3 and ECR return when an asset bucket or repository does not exist.
-	storageNotFound = regexp.MustCompile(`NoSuchBucket|NAME_UNKNOWN`)
-	quotedBootstrap = regexp.MustCompile("`(slipway bootstrap [a-z0-9 -]+)`")
-)
+// storageNotFound matches the errors that S3 and ECR return when an asset bucket or repository does not exist.
+var storageNotFound = regexp.MustCompile(`NoSuchBucket|NAME_UNKNOWN`)
 
 // assetStorage explains the error of an asset whose bucket or repository does not exist.
-func assetStorage(code, message string) (finding, bool) {
+func assetStorage(code string, e *runlog.OpError) (finding, bool) {
 	f := finding{kind: kindAssetStorage, why: "its bucket or repository does not exist"}
 	// The first sentence says what is missing, and the others say how to create it.
-	if _, advice, _ := strings.Cut(message, ". "); code == codes.AssetStorageMissing && advice != "" {
-		f.advice, f.commands = advice, commandsIn(advice)
+	if _, advice, _ := strings.Cut(e.Message, ". "); code == codes.AssetStorageMissing && advice != "" {
+		f.advice, f.advised, f.commands = advice, e.Advised, bootstrapIn(e.Advised)
 		return f, true
 	}
-	f.advice = "Create asset storage in the stack's account and region: run `slipway onboard --assets-only` with credentials of that account. " +
-		"With --direct in your own account, run `slipway bootstrap --direct --assets`."
-	return f, code == codes.AssetStorageNotFound || storageNotFound.MatchString(message)
+
+	advice := diag.Say("Create asset storage in the stack's account and region: run ", diag.Slipway("onboard").Flags("--assets-only"),
+		" with credentials of that account. With --direct in your own account, run ", diag.Slipway("bootstrap").Flags("--direct", "--assets"), ".")
+	f.advice, f.advised = advice.Plain, advice.Advised
+	return f, code == codes.AssetStorageNotFound || storageNotFound.MatchString(e.Message)
 }
 
-// commandsIn finds the command `slipway bootstrap …` that an advice message quotes in backticks, and returns it as a list of one item. It
-// leaves out `slipway onboard`, which needs different AWS credentials.
-func commandsIn(advice string) []string {
-	m := quotedBootstrap.FindStringSubmatch(advice)
-	if m == nil {
-		return nil
+// bootstrapIn returns the advised `slipway bootstrap`, as a list of at most one item. It leaves out `slipway onboard`, which needs different
+// AWS credentials.
+func bootstrapIn(advised diag.Advised) []string {
+	for _, q := range advised {
+		if q.Path == "bootstrap" {
+			return []string{q.Line()}
+		}
 	}
-	return []string{m[1]}
+	return nil
 }

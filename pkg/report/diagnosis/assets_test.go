@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -19,9 +20,11 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 	bucket := assetstore.CDKNames("", "111122223333", "eu-west-1").Targets("111122223333", "eu-west-1")[0]
 	own := &asset.MissingTargetError{Target: bucket, Next: assetstore.HowToCreate(bucket, true)}
 	other := &asset.MissingTargetError{Target: bucket, Next: assetstore.HowToCreate(bucket, false)}
-	publishing := func(code, message string) func(*timeline.Run) {
+	publishing := func(code string, cause any) func(*timeline.Run) {
 		return func(r *timeline.Run) {
-			op := &timeline.Op{Status: timeline.Failed, End: 1, Code: code, Error: &runlog.OpError{Kind: provider.KindFailed, Message: message}}
+			message := diag.Say(cause)
+			op := &timeline.Op{Status: timeline.Failed, End: 1, Code: code}
+			op.Error = &runlog.OpError{Kind: provider.KindFailed, Message: message.Plain, Advised: message.Advised}
 			op.Action = plan.ActionPublish
 			r.Ops = []*timeline.Op{op}
 		}
@@ -36,8 +39,8 @@ func TestMissingAssetStorageIsExplained(t *testing.T) {
 		{"the deploy is refused", func(r *timeline.Run) {
 			r.Diagnostics = diag.Diagnostics{{Severity: diag.Error, Code: codes.AssetStorageMissing, Summary: own.Summary()}}.WithNext(own.Next)
 		}, bootstrap, true},
-		{"publishing fails in the own account", publishing(codes.AssetStorageMissing, "asset code: looking for a.zip in bucket b: "+own.Error()), bootstrap, true},
-		{"publishing fails in another account", publishing(codes.AssetStorageMissing, other.Error()), "--region eu-west-1` with credentials of account 111122223333", false},
+		{"publishing fails in the own account", publishing(codes.AssetStorageMissing, fmt.Errorf("asset code: looking for a.zip in bucket b: %w", own)), bootstrap, true},
+		{"publishing fails in another account", publishing(codes.AssetStorageMissing, other), "--region eu-west-1` with credentials of account 111122223333", false},
 		{"S3 has not found the bucket", publishing(codes.AssetStorageNotFound, "asset code: looking for a.zip in bucket b: finding the region of bucket b: "+
 			"operation error S3: HeadBucket, https response error StatusCode: 404, RequestID: 1, NotFound: "), "slipway onboard --assets-only", false},
 		{"the registry has no repository", publishing("", "the registry of account 111122223333 in eu-west-1 refuses image r:t: NAME_UNKNOWN"), "slipway onboard --assets-only", false},

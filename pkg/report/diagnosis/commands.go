@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -18,11 +19,11 @@ import (
 var byRollout = regexp.MustCompile(` by rollout (\d+)`)
 
 // retryCommand returns the command that retries or continues a run.
-func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
+func (rd Reader) retryCommand(h runlog.Header, flags ...diag.Arg) string {
 	if m := byRollout.FindStringSubmatch(h.Owner); m != nil {
 		// A rollout started this run, so suggest looking at the rollout. A manual deploy would bypass the rollout's approvals and checks,
 		// and would target a different environment.
-		return rd.slipway("runs", "show", m[1])
+		return rd.slipway("runs show", m[1])
 	}
 	stack := state.OutermostStack(h.Stack.Name)
 	switch {
@@ -31,46 +32,52 @@ func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
 	case stack == "", h.Command != runlog.CommandDeploy && stack != h.Stack.Name:
 		// This run may have destroyed a nested stack because a deploy removed it from the parent's template. Suggesting `slipway destroy`
 		// would destroy the whole parent stack, so only suggest showing the run.
-		return rd.slipway("runs", "show", h.Root)
+		return rd.slipway("runs show", h.Root)
 	case h.Command == runlog.CommandDeploy, h.Command == runlog.CommandDestroy:
 		return rd.onApp(string(h.Command), h, flags...)
 	case h.Command == runlog.CommandRollback:
 		return rd.onStack("rollback", h.Stack, flags...)
 	}
-	return rd.slipway("runs", "show", h.Root)
+	return rd.slipway("runs show", h.Root)
 }
 
-// slipway builds a command line from args and the user's general flags (Reader.Flags).
-func (rd Reader) slipway(args ...string) string {
+// inMode adds the user's general flags (Reader.Flags) to a command.
+func (rd Reader) inMode(command diag.Command) diag.Command {
 	kept := slices.DeleteFunc(slices.Clone(rd.Flags), func(flag string) bool {
 		account, isAccount := strings.CutPrefix(flag, "--account=")
-		return isAccount && addrs.NamesOtherAccount(args, account)
+		return isAccount && addrs.NamesOtherAccount(command, account)
 	})
-	return commandLine(slices.Concat([]string{"slipway"}, args, kept))
+	return command.Flags(kept...)
+}
+
+// slipway builds the command line for a Slipway command that names no stack.
+func (rd Reader) slipway(path string, operands ...string) string {
+	return rd.inMode(diag.Slipway(path, operands...)).Line()
 }
 
 // onApp builds the command line for a Slipway command that needs the CDK app, such as deploy. The line names the stacks of the run that h
 // describes.
-func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string {
-	line := func(withoutStack ...string) string {
+func (rd Reader) onApp(path string, h runlog.Header, flags ...diag.Arg) string {
+	command := func(requested ...addrs.StackRef) diag.Command {
 		if h.Stack.Name != "" {
-			return rd.onStack(command, h.Stack, flags...)
+			requested = []addrs.StackRef{addrs.Outermost(h.Stack)}
 		}
-		return rd.slipway(slices.Concat([]string{command}, withoutStack, flags)...)
+		return rd.inMode(diag.Slipway(path).On(requested...).Append(flags...))
 	}
-	requested := collections.Map(audit.Stacks(h.Audit), func(s addrs.StackRef) string { return addrs.InCommand(s) })
+
+	line := command(audit.Stacks(h.Audit)...).Line()
 	if rd.WithRequest == nil {
-		return line(requested...)
+		return line
 	}
-	if completed, known := rd.WithRequest(h.Root, line()); known {
-		return completed
+	if completed, known := rd.WithRequest(h.Root, command()); known {
+		return completed.Line()
 	}
-	return line(requested...) + "  # add the app, context and parameters of the run"
+	return line + "  # add the app, context and parameters of the run"
 }
 
 // onStack builds the command line for a Slipway command on one stack, such as rollback.
-func (rd Reader) onStack(command string, stack addrs.StackRef, flags ...string) string {
-	return rd.slipway(append([]string{command, addrs.InCommand(addrs.Outermost(stack))}, flags...)...)
+func (rd Reader) onStack(path string, stack addrs.StackRef, flags ...diag.Arg) string {
+	return rd.inMode(diag.Slipway(path).On(addrs.Outermost(stack)).Append(flags...)).Line()
 }
 
 // aws returns an AWS CLI command. It returns nil if AWS is simulated.

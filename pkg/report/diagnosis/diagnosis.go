@@ -65,6 +65,8 @@ type Cause struct {
 	Retrying bool `json:"retrying,omitempty"`
 	// Advice tells the user what to do.
 	Advice string `json:"advice"`
+	// Advised has the commands that Detail and Advice quote, for the views.
+	Advised diag.Advised `json:"-"`
 	// Commands lists POSIX shell commands that carry out the advice.
 	Commands []string `json:"commands"`
 	// Evidence has the logs and other details that could be fetched with the user's credentials.
@@ -94,10 +96,10 @@ type Reader struct {
 	Simulated bool
 	// Checkout holds the app's source files, if the user has them locally.
 	Checkout fs.FS
-	// WithRequest completes a suggested command line. It adds the app, the CDK context and the parameters that the run runID was started
-	// with. If the line selects no stacks, it also adds the stacks of that run. It returns false if the run's arguments are not known.
+	// WithRequest completes a suggested command. It adds the app, the CDK context and the parameters that the run runID was started
+	// with. If the command selects no stacks, it also adds the stacks of that run. It returns false if the run's arguments are not known.
 	// WithRequest may be nil.
-	WithRequest func(runID, line string) (string, bool)
+	WithRequest func(runID string, command diag.Command) (diag.Command, bool)
 	// Fetch fetches evidence with the user's own credentials. It may be nil.
 	Fetch Fetcher
 
@@ -176,13 +178,13 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 		verb, next = "the rollback could not", rd.onStack("rollback", r.Stack)
 	}
 	if top.Result == "" && !top.Abandoned {
-		next = rd.slipway("runs", "watch", top.RunID)
+		next = rd.slipway("runs watch", top.RunID)
 	}
 	return Cause{
 		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, op.Action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
 		RunID: r.RunID, Operation: op.ID, Stack: r.Stack.Name, LogicalID: op.LogicalID, Type: op.Type, Origin: op.Origin,
 		ServiceError: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next), lead: lead,
-		Requests: op.Requests, code: op.Code,
+		Advised: f.advised, Requests: op.Requests, code: op.Code,
 	}
 }
 
@@ -198,13 +200,13 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 		c := Cause{
 			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
 			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.retryCommand(h)},
-			code: d.Code,
+			Advised: d.Advised, code: d.Code,
 		}
 		switch {
 		case d.Code == codes.StackLocked && d.LogicalID == "":
-			c.Kind, c.Commands = "locked", []string{rd.retryCommand(h, "--wait-for-lock", "10m")}
+			c.Kind, c.Commands = "locked", []string{rd.retryCommand(h, diag.Arg{Flag: "--wait-for-lock", Value: "10m"})}
 		case d.Code == codes.AssetStorageMissing:
-			c.Kind, c.Commands = kindAssetStorage, append(commandsIn(d.Next), c.Commands...)
+			c.Kind, c.Commands = kindAssetStorage, append(bootstrapIn(d.Advised), c.Commands...)
 		}
 		found = append(found, c)
 	}
@@ -216,6 +218,7 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 func (rd Reader) unexplainedFailure(r, outermost *timeline.Run) []Cause {
 	c := Cause{Kind: "failed", Time: r.FinishedAt, RunID: r.RunID, Stack: r.Stack.Name, Commands: []string{rd.retryCommand(r.Header)}}
 	c.Advice = "Run the same command again. It continues from the saved state."
+	c.Advised = advisedIn(r)
 	switch {
 	case r.Failure != nil && !r.Failure.NotBegun() && !r.Failure.HasCode(codes.Stopped):
 		c.Summary = r.Failure.Summary
@@ -279,6 +282,18 @@ func mayRollBack(r *timeline.Run) bool {
 		return !r.RefusesRollback()
 	}
 	return !slices.ContainsFunc(r.Ops, func(op *timeline.Op) bool { return op.Phase == plan.PhaseCleanup && (op.Start != 0 || op.End != 0) })
+}
+
+// advisedIn returns the commands of the messages that unexplainedFailure may quote.
+func advisedIn(r *timeline.Run) diag.Advised {
+	advised := r.Diagnostics.AdvisedCommands()
+	if r.Failure != nil {
+		advised = advised.And(r.Failure.Advised)
+	}
+	for _, op := range r.Ops {
+		advised = advised.And(op.Advised)
+	}
+	return advised
 }
 
 func leftBehind(r *timeline.Run) string {

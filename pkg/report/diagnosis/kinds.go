@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
@@ -18,7 +19,9 @@ import (
 // never rely on such a match, but a wrong match is harmless here: the user sees the advice next to the original message.
 type finding struct {
 	kind, why, advice string
-	commands          []string
+	// advised has the commands that advice quotes.
+	advised  diag.Advised
+	commands []string
 }
 
 var byKind = map[provider.Kind]struct{ kind, why, advice string }{
@@ -47,7 +50,7 @@ var (
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	e := op.Error
 	region := r.Stack.Region
-	if f, ok := assetStorage(op.Code, e.Message); ok && op.Action == plan.ActionPublish {
+	if f, ok := assetStorage(op.Code, e); ok && op.Action == plan.ActionPublish {
 		return f
 	}
 	usual, known := byKind[e.Kind]
@@ -60,7 +63,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	case awscall.RegionAdvice(e.Code, region) != "":
 		return finding{kind: "credentials", why: "the region is not enabled, or the credentials are not valid", advice: awscall.RegionAdvice(e.Code, region)}
 	case expired.MatchString(e.Code):
-		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", rd.aws(region, "sts", "get-caller-identity")}
+		return finding{kind: "credentials", why: "the credentials have expired or are not valid", advice: "Sign in again.", commands: rd.aws(region, "sts", "get-caller-identity")}
 	case op.Code == codes.NestedStackUsesIt:
 		return finding{kind: "in-use", why: "a nested stack that was not rolled back may still use it", advice: "Remove the cause in that nested stack first."}
 	case e.Code == "BucketNotEmpty", e.Code == "RepositoryNotEmptyException":
@@ -69,20 +72,20 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{kind: "missing", why: "a secret or SSM parameter that it refers to can't be resolved",
 			advice: "If the secret or parameter does not exist, create it in the stack's account and region. Otherwise correct the reference."}
 	case e.Code == "NotInvoked":
-		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{rd.slipway("doctor")}}
+		return finding{kind: "plane", why: "Slipway's own function did not run", advice: "Examine the control plane.", commands: []string{rd.slipway("doctor")}}
 	case e.Code == awscall.NotConnected:
 		return finding{kind: "unavailable", why: "the service's endpoint can't be reached", advice: "Let the network or the proxy allow the host that the error names, " +
 			"or add a VPC endpoint for it. Check that the region has the service. If a proxy has its own CA, set AWS_CA_BUNDLE."}
 	case e.Code == awscall.NoResponse:
 		return finding{kind: "unavailable", why: "the service has not responded, so the request may have had its effect", advice: byKind[provider.KindUnavailable].advice}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
-		return finding{"handler-silent", "its handler never responded",
-			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3. " +
-				"A policy with aws:SourceIp or aws:SourceVpce, or that of an S3 endpoint, can block the response.", rd.handlerLog(r, op)}
+		return finding{kind: "handler-silent", why: "its handler never responded",
+			advice: "Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3. " +
+				"A policy with aws:SourceIp or aws:SourceVpce, or that of an S3 endpoint, can block the response.", commands: rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed && op.Action == plan.ActionDelete:
-		return finding{"handler", "its handler has failed", "Read the handler's log.", rd.handlerLog(r, op)}
+		return finding{kind: "handler", why: "its handler has failed", advice: "Read the handler's log.", commands: rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
-		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
+		return finding{kind: "handler", why: "its handler has failed", advice: "Read the handler's log; --no-rollback keeps a log group that is new.", commands: rd.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && awscall.DeniedAction(e.Message) != "":
 		return denial(*e)
 	case resourcetype.FixedLimitAdvice(op.Type, e.Message) != "":
@@ -90,7 +93,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	case MemoryAdvice(r.Stack.Name, e.Message) != "":
 		return finding{kind: "quota", why: "the account allows a function less memory", advice: MemoryAdvice(r.Stack.Name, e.Message)}
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
-		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
+		return finding{kind: "quota", why: "a quota of the account is used up", advice: "Delete unused resources, or request an increase in Service Quotas.", commands: rd.quotas(region, op.Type)}
 	case e.Kind == provider.KindAlreadyExists && (op.Action == plan.ActionReplace || op.Action == plan.ActionUpdate):
 		// The stack already has a resource under this logical ID, so it can't import one. The type may require the name.
 		f.advice = "Choose another name."
@@ -107,9 +110,10 @@ func withWayOut(f finding, r *timeline.Run, op *timeline.Op) finding {
 	for _, d := range r.Diagnostics {
 		switch {
 		case d.Code == codes.ResourceDeleted && d.LogicalID == op.LogicalID:
-			return finding{kind: "missing", why: d.Summary, advice: d.Next}
+			return finding{kind: "missing", why: d.Summary, advice: d.Next, advised: d.Advised}
 		case d.Code == codes.DeleteFailed && op.Action == plan.ActionDelete:
 			f.advice += " " + d.Next
+			f.advised = f.advised.And(d.Advised)
 		}
 	}
 	return f

@@ -136,7 +136,8 @@ func (r Reader) addDetails(ctx context.Context, run *DirectRun) error {
 			of = r.rights(addrs.StackRef{Account: e.Account, Region: e.Region, Name: state.OutermostStack(e.Stack)})
 		}
 		if !of.Values {
-			e.Message, e.Advised = "", nil
+			e.Message = ""
+			e.Advised = nil
 			e.PhysicalID = ""
 			e.Requests = nil
 			e.Error = withoutMessage(e.Error)

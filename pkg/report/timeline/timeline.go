@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -41,12 +42,14 @@ type Op struct {
 	Start int64 `json:"start,omitempty"`
 	End   int64 `json:"end,omitempty"`
 	// StabilizingMs is the time from when the AWS service accepted the request until End.
-	StabilizingMs int64           `json:"settling,omitempty"`
-	Attempt       int             `json:"attempt,omitempty"`
-	PhysicalID    string          `json:"physicalId,omitempty"`
-	Child         string          `json:"child,omitempty"`
-	Message       string          `json:"message,omitempty"`
-	Error         *runlog.OpError `json:"error,omitempty"`
+	StabilizingMs int64  `json:"settling,omitempty"`
+	Attempt       int    `json:"attempt,omitempty"`
+	PhysicalID    string `json:"physicalId,omitempty"`
+	Child         string `json:"child,omitempty"`
+	Message       string `json:"message,omitempty"`
+	// Advised has the commands that Message advises.
+	Advised diag.Advised    `json:"-"`
+	Error   *runlog.OpError `json:"error,omitempty"`
 
 	// Code identifies Message or Error, as runlog.Op.Code does.
 	Code string `json:"-"`
@@ -200,6 +203,7 @@ func (c *Timeline) add(r *Run, e runlog.Event) {
 func withoutFailure(e runlog.Event) (runlog.Event, Status) {
 	if e.Error != nil {
 		e.Message = e.Error.Message
+		e.Advised = e.Error.Advised
 		e.Error = nil
 	}
 
@@ -229,6 +233,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Status = status
 	if e.Type != runlog.OpStarted || e.Attempt > op.Attempt { // The start of an attempt sorts after its progress.
 		op.Message = e.Message
+		op.Advised = e.Advised
 	}
 	op.Attempt = max(op.Attempt, e.Attempt)
 	op.Code = e.Code

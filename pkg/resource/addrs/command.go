@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
@@ -35,16 +36,16 @@ func Outermost(stack StackRef) StackRef {
 	return stack
 }
 
-// NamesOtherAccount reports whether the words of a command have the address of a stack in another account. Such a command refuses --account.
-func NamesOtherAccount(words []string, account string) bool {
-	return slices.ContainsFunc(words, func(word string) bool {
-		named := ParseStack(strings.Trim(word, "'")).Account
+// NamesOtherAccount reports whether a command names a stack in another account. Such a command refuses --account.
+func NamesOtherAccount(command diag.Command, account string) bool {
+	return slices.ContainsFunc(command.Stacks(), func(address string) bool {
+		named := ParseStack(address).Account
 		return named != "" && named != account
 	})
 }
 
 // RemoveCommand returns the command that removes resources from a stack's state. A name is a logical ID, or the physical ID of a resource
-// that is no longer in use. Without names, the command removes the whole state. Flags may follow the names.
-func RemoveCommand(stack StackRef, names ...string) string {
-	return "`slipway state rm " + InCommand(stack) + texts.ShellWords(names) + "`"
+// that is no longer in use. Without names, the command removes the whole state.
+func RemoveCommand(stack StackRef, names ...string) diag.Command {
+	return diag.Slipway("state rm").On(stack).With(names...)
 }

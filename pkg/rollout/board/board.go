@@ -114,11 +114,15 @@ type Activity struct {
 
 // advising returns the activity with the command that lets its rollout go on.
 func (a Activity) advising(command diag.Command) Activity {
-	a.Next, a.Advised = command.Line(), diag.Say(command).Advised
+	a.Next = command.Line()
+	a.Advised = diag.Say(command).Advised
 	return a
 }
 
-func (a *Activity) withdrawAdvice() { a.Next, a.Advised = "", nil }
+func (a *Activity) withdrawAdvice() {
+	a.Next = ""
+	a.Advised = nil
+}
 
 // withhold takes back the advice to approve, and says why.
 func (a *Activity) withhold(why string) {

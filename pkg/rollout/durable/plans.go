@@ -251,7 +251,8 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	}
 	if p.Failure != nil {
 		shown.Summary = "the changes are not known"
-		shown.Error, shown.Advised = p.Failure.Message, p.Failure.Advised
+		shown.Error = p.Failure.Message
+		shown.Advised = p.Failure.Advised
 		return shown, nil
 	}
 	views, err := e.Runs.PlanViews(ctx, p.Run)
@@ -283,7 +284,8 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 		}
 	}
 	if p.Version != "" && p.Blocked != nil {
-		shown.Error, shown.Advised = p.Blocked.Message, p.Blocked.Advised
+		shown.Error = p.Blocked.Message
+		shown.Advised = p.Blocked.Advised
 	}
 	shown.Summary = plancheck.Summary(shown.Stacks)
 	return shown, err

@@ -198,7 +198,7 @@ type replayHead struct {
 	ProgramEnded bool `json:"walked,omitempty"`
 	// Code is the code for the event of the failing step. The Starlark program emits that event, and passes on only a failure's message.
 	Code string `json:"code,omitempty"`
-	// Advised has the commands of the failures so far, for the events that repeat their messages.
+	// Advised has the commands of the failures and warnings so far, for the events that repeat their messages.
 	Advised diag.Advised `json:"advised,omitempty"`
 	// Partial is true if the rollout continued after a minor failure. For example, a deploy was incomplete, or an event could not be
 	// delivered to the callback URL.

@@ -141,7 +141,8 @@ func (t *turn) reportSkippedRevert(ctx context.Context, environment string, stac
 	}
 	if open {
 		note := diag.Say("First run ", diag.Slipway("cancel", newer), ", unless that rollout fixes the failure.")
-		e.Message, e.Advised = note.Plain, note.Advised
+		e.Message = note.Plain
+		e.Advised = note.Advised
 	}
 	t.emit(e)
 	return nil
@@ -366,6 +367,7 @@ func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made stepPlan
 			t.warnOnce("in %s, %s", r.Environment, switched)
 		}
 	}
+	t.j.Advised = t.j.Advised.And(shown.Warnings.AdvisedCommands()) // The request for approval quotes the differences.
 	return slices.Concat(loss, r.Cautions, restoration.Obstacles, spec.Differences(shown), lostSecrets), err
 }
 

@@ -258,7 +258,7 @@ func fitted(e eventlog.Event) eventlog.Event {
 	e.Data = fitEvent(e.Data)
 	e.Message = texts.Fit(e.Message, maxEventText)
 	e.By = texts.Fit(e.By, maxEventText)
-	e.Advised = e.Advised.In(e.Message, e.Data.Error)
+	e.Advised = e.Advised.In(e.Message, e.Data.Reason, e.Data.Error)
 	return e
 }
 

@@ -176,7 +176,6 @@ var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 // flags. For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that
 // defines the rollout's steps to follow the advice.
 func stepAdvice(next diag.Text) (advice diag.Text, changesFlow bool) {
-	next = next.WithSpelled()
 	if consentFlags().MatchString(next.Plain) {
 		return next.Advised.Of(consentFlags().ReplaceAllStringFunc(next.Plain, consentOption)), true
 	}
@@ -208,7 +207,7 @@ func inPlace(advice diag.Text, stacks []addrs.StackRef, roles map[string]string,
 	if len(stacks) == 0 {
 		return advice
 	}
-	return advice.WithSpelled().Complete(func(command diag.Command) diag.Command {
+	return advice.Complete(func(command diag.Command) diag.Command {
 		var account string
 		for _, address := range command.Stacks() {
 			account = cmp.Or(addrs.ParseStack(address).Account, account)

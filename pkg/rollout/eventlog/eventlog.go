@@ -74,7 +74,7 @@ type Event struct {
 	Subject string `json:"subject,omitempty"`
 	// Code identifies Message or Data.Error, if Slipway's logic depends on which it is.
 	Code string `json:"code,omitempty"`
-	// Advised has the commands that Message and Data.Error advise.
+	// Advised has the commands that the event's texts advise.
 	Advised diag.Advised `json:"advised,omitempty"`
 }
 

@@ -120,7 +120,8 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 		flags = append(flags, "--direct")
 	}
 	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
-		x.addCheck(assetStorage, finding.Warning, tasks.WarningOfCDKStorage(byPlace[place], flags...), "")
+		warning := tasks.WarningOfCDKStorage(byPlace[place], flags...)
+		x.checks = append(x.checks, finding.Check{Name: assetStorage, Verdict: finding.Warning, Detail: warning.Plain, Advised: warning.Advised})
 	}
 }
 

@@ -64,7 +64,7 @@ func (x *checkRun) compareResources(ctx context.Context, stack addrs.StackRef, r
 		switch {
 		case provider.IsNotFound(c.err):
 			x.addCheck(resourcesCheck, finding.Failed, subject+" is gone",
-				"Run ", addrs.RemoveCommand(stack, id, "--force", "--direct"), ", and then ",
+				"Run ", addrs.RemoveCommand(stack, id).Flags("--force", "--direct"), ", and then ",
 				diag.Slipway("bootstrap"), ". docs/control-plane/operating.md has the procedure.")
 			drifted++
 		case c.err != nil:

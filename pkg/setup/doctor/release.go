@@ -69,7 +69,7 @@ func (x *checkRun) concurrency(ctx context.Context, d descriptor.Descriptor) {
 	if x.byOtherTool { // Only bootstrap reads the quota by itself.
 		settings = append(settings, fmt.Sprintf("%s=%d", bootstrap.ConcurrencyParameter, now))
 	}
-	adjust := fmt.Sprintf("With the control plane's release, %s sets the limit to %d.", x.parameterCommand(settings...), fitted)
+	adjust := diag.Sayf("With the control plane's release, %s sets the limit to %d.", x.parameterCommand(settings...), fitted)
 	switch {
 	case d.Limit() >= now && d.Limit() > fitted:
 		x.addCheck(name, finding.Warning, detail+", so Lambda will throttle the control plane and your own functions", adjust)

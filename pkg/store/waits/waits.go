@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -94,28 +94,34 @@ func (w Wait) String() string { return texts.JoinNonEmpty(": ", w.Name(), w.Wait
 const maxListed = 5
 
 // Describe describes the first few operations, and counts the others.
-func Describe(list []Wait, describe func(Wait) string) string {
-	parts := collections.Map(list[:min(len(list), maxListed)], describe)
+func Describe(list []Wait, describe func(Wait) string) diag.Text {
+	var parts []string
+	var advised diag.Advised
+	for _, w := range list[:min(len(list), maxListed)] {
+		parts = append(parts, describe(w))
+		advised = advised.And(w.Advised)
+	}
+
 	if more := len(list) - maxListed; more > 0 {
 		parts = append(parts, "and "+texts.Plural(more, "other operation"))
 	}
-	return strings.Join(parts, "; ")
+	return advised.Of(strings.Join(parts, "; "))
 }
 
-// WhyStillLocked returns a sentence about the waits that the stopping holder of a lock keeps, which name the way out. It returns "" if there
+// WhyStillLocked returns a sentence about the waits that the stopping holder of a lock keeps, which name the way out. It is empty if there
 // are none, or if they can't be read.
-func WhyStillLocked(ctx context.Context, log Log, owner string) string {
+func WhyStillLocked(ctx context.Context, log Log, owner string) diag.Text {
 	runID, ours := layout.RunOfOwner(owner)
 	if !ours {
-		return ""
+		return diag.Text{}
 	}
 
 	open, _ := Of(ctx, log, runID)
 	kept := slices.DeleteFunc(open, func(w Wait) bool { return w.StoppingSince.IsZero() })
 	if len(kept) == 0 {
-		return ""
+		return diag.Text{}
 	}
-	return "The run that has the lock still waits for " + Describe(kept, Wait.String) + "."
+	return diag.Say("The run that has the lock still waits for ", Describe(kept, Wait.String), ".")
 }
 
 // repeatAfter is when an unchanged description is due again, because CI systems kill a job that prints nothing.
@@ -127,14 +133,14 @@ type News struct {
 	at   time.Time
 }
 
-// Of describes the operations. It returns "" if there are none, or if it has recently returned the same description.
-func (n *News) Of(list []Wait, now time.Time) string {
+// Of describes the operations. The result is empty if there are none, or if it has recently returned the same description.
+func (n *News) Of(list []Wait, now time.Time) diag.Text {
 	text := Describe(list, Wait.String)
-	if text == "" || (text == n.last && now.Sub(n.at) < repeatAfter) {
-		return ""
+	if text.Plain == "" || (text.Plain == n.last && now.Sub(n.at) < repeatAfter) {
+		return diag.Text{}
 	}
 
-	n.last = text
+	n.last = text.Plain
 	n.at = now
 	return text
 }

@@ -179,7 +179,7 @@ func (h *handover) step(ctx context.Context, name string, next exportStep) (bool
 
 func (h *handover) foreign(s *cfn.Stack) error {
 	return h.root.Refusal("cloudformation_stack_changed", "", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
-		"If it has the resources, remove Slipway's state with ", addrs.RemoveCommand(h.root.StackRef, "--force"), ".")
+		"If it has the resources, remove Slipway's state with ", addrs.RemoveCommand(h.root.StackRef).Flags("--force"), ".")
 }
 
 // finish updates the stack to the app's own template.

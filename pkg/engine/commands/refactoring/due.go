@@ -216,10 +216,10 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 		if known, err := s.isExcused(ctx, c.Link, c.stateful); err != nil || known || problem != nil {
 			return nil, err
 		}
-		release := func(r moves.Resource) diag.Text {
-			return diag.Say(addrs.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID))
+		release := func(r moves.Resource) diag.Command {
+			return addrs.RemoveCommand(addrs.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
 		}
-		commands := release(c.source)
+		commands := diag.Say(release(c.source))
 		if arrived {
 			commands = diag.Say(release(c.To), " or ", commands)
 		}

@@ -146,7 +146,7 @@ func (r *restoration) checkNested(ctx context.Context) error {
 			r.Note(diag.Diagnostic{
 				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name, LogicalID: id,
 				Summary: "the version does not have the nested stack " + inner.Name + ", whose state remains",
-			}.WithNext("If the app no longer has it, delete its resources and run ", addrs.RemoveCommand(inner.StackRef, "--force"), "."))
+			}.WithNext("If the app no longer has it, delete its resources and run ", addrs.RemoveCommand(inner.StackRef).Flags("--force"), "."))
 		}
 	}
 	if len(unchanged) > 0 {

@@ -82,8 +82,7 @@ func (c *closing) reportDeleted(ctx context.Context) {
 	c.report(diag.Diagnostic{
 		Severity: diag.Error, Code: codes.ResourceDeleted, Stack: c.header.Stack.Name, LogicalID: failed[first].LogicalID,
 		Summary: "AWS no longer has " + texts.FirstFew(ids, maxNamed), Detail: "the state still lists what was deleted outside Slipway, so no deploy creates it",
-		Next: tasks.AdviceForDeleted(c.header.Stack, deleted...),
-	})
+	}.WithNext(tasks.AdviceForDeleted(c.header.Stack, deleted...)))
 }
 
 // olderResources returns the resources of a state without those that the run has created, which a read may not find yet.
@@ -116,9 +115,8 @@ func (c *closing) warnOfFailedDeletes() {
 	c.report(diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.DeleteFailed, Stack: c.header.Stack.Name, LogicalID: ids[0],
 		Summary: "the stack keeps what could not be deleted: " + texts.FirstFew(collections.SortUnique(ids), maxNamed),
-		Next: "Correct the cause, and run the command again. If a delete can't succeed, first run " +
-			addrs.RemoveCommand(c.header.Stack, collections.SortUnique(names)...) + ", which leaves the resource in AWS.",
-	})
+	}.WithNext("Correct the cause, and run the command again. If a delete can't succeed, first run ",
+		addrs.RemoveCommand(c.header.Stack, collections.SortUnique(names)...), ", which leaves the resource in AWS."))
 }
 
 // releaseName returns the name by which `slipway state rm` finds the resource of a failed delete. It returns "" if the delete belongs to a

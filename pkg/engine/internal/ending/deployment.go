@@ -55,9 +55,8 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header, progress Progr
 			result = runlog.ResultFailed
 			if h.Failure == nil && op.Error != nil {
 				h.Failure = &runlog.Failure{
-					Code: cmp.Or(
-						op.Code, "asset_not_published",
-					), Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID,
+					Code: cmp.Or(op.Code, "asset_not_published"), LogicalID: op.LogicalID,
+					Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, Advised: op.Error.Advised,
 				}
 			}
 		}
@@ -69,7 +68,8 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header, progress Progr
 			})
 		}
 		if op.Kind == plan.KindAsset && op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.AlreadyPublished(op) {
-			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Code: "asset_warning", Summary: op.Reason})
+			warning := diag.Diagnostic{Severity: diag.Warning, Code: "asset_warning", Summary: op.Reason}
+			h.Diagnostics = append(h.Diagnostics, warning.Advising(op.Advised))
 		}
 	}
 	return result, nil

@@ -35,7 +35,7 @@ func (c *closing) reportNotInForce() {
 		}
 		c.report(diag.Diagnostic{
 			Severity: diag.Warning, Code: codes.NotInForce, Stack: c.header.Stack.Name, LogicalID: op.LogicalID, Origin: c.file.Display.Origins[op.LogicalID],
-			Summary: summary, Detail: op.NotInForce.Reason, Next: op.NotInForce.Next,
+			Summary: summary, Detail: op.NotInForce.Reason, Next: op.NotInForce.Next, Advised: op.NotInForce.Advised,
 		})
 	}
 }
@@ -69,5 +69,6 @@ func (c *closing) partialUnlessInForce() {
 
 	first := h.Diagnostics[i]
 	h.Failure = &runlog.Failure{Code: first.Code, Summary: first.Summary, Detail: first.Detail, LogicalID: first.LogicalID}
+	h.Failure.Advised = first.Advised.In(first.Summary, first.Detail)
 	c.result = runlog.ResultPartial
 }

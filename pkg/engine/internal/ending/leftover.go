@@ -75,8 +75,7 @@ func (c *closing) adviseRollback(unreverted []state.CompletedOperation) {
 	c.report(diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.RollbackPending, Stack: c.header.Stack.Name,
 		Summary: "the stack is partly deployed, and was not rolled back",
-		Next:    waysOut(c.header.Stack, failed, !c.header.RefusesRollback()),
-	})
+	}.WithNext(waysOut(c.header.Stack, failed, !c.header.RefusesRollback())))
 }
 
 // warnLeftovers adds a warning for each resource that still exists and waits for the next run's cleanup.
@@ -103,14 +102,14 @@ func (c *closing) warnLeftovers(unreverted []state.CompletedOperation) {
 			detail = "a create that failed has left it behind"
 		}
 
-		next := "The next deploy or destroy deletes it, and shows that in its plan."
+		next := diag.Say("The next deploy or destroy deletes it, and shows that in its plan.")
 		if !pinned || c.ws.CleanupWasRefused(old.LogicalID, old.Resource) {
-			next += " To keep it, run " + addrs.RemoveCommand(c.header.Stack, old.Resource.PhysicalID) + "."
+			next = diag.Say(next, " To keep it, run ", addrs.RemoveCommand(c.header.Stack, old.Resource.PhysicalID), ".")
 		}
 		c.report(diag.Diagnostic{
 			Severity: diag.Warning, Code: "resource_left_over", Stack: c.header.Stack.Name, LogicalID: old.LogicalID,
-			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID), Detail: detail, Next: next,
-		})
+			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID), Detail: detail,
+		}.WithNext(next))
 	}
 }
 

@@ -39,8 +39,7 @@ func (c *closing) warnOfNestedOrphans() {
 		Severity: diag.Warning, Code: "nested_stack_has_orphans", Stack: c.header.Stack.Name,
 		Summary: "the rollback has left " + texts.Plural(len(c.ws.Record.Orphans), "retained resource") + " of the nested stack in AWS",
 		Detail:  "the next deploy that creates the nested stack uses its retained resources again, where it can",
-		Next:    "If you drop the nested stack, release them with " + addrs.RemoveCommand(c.header.Stack, "--force") + ", and delete them by hand.",
-	})
+	}.WithNext("If you drop the nested stack, release them with ", addrs.RemoveCommand(c.header.Stack).Flags("--force"), ", and delete them by hand."))
 }
 
 // keepRetainedAsOrphans makes orphans of the resources that the destroy of a nested stack has retained, as its own rollback would.

@@ -40,8 +40,7 @@ func (c *closing) reportPostponed() {
 			Severity: diag.Warning, Code: code, Stack: c.header.Stack.Name, LogicalID: deletes[0].LogicalID,
 			Summary: summary + texts.FirstFew(collections.SortUnique(labels), maxNamed),
 			Detail:  "the delete is postponed until a deploy has seen " + texts.FirstFew(services, maxNamed) + " stable",
-			Next:    "Run " + planner.FullWaitCommand(c.header.Stack, services...) + ", which waits and then deletes. If tasks fail, correct the app first.",
-		})
+		}.WithNext("Run ", planner.FullWaitCommand(c.header.Stack, services...), ", which waits and then deletes. If tasks fail, correct the app first."))
 	}
 	warn(access, codes.NotInForce, "the deploy has not removed the access of ")
 	warn(custom, codes.DeletePostponed, "the deploy has not deleted the old resource of ")

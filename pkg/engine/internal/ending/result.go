@@ -144,6 +144,7 @@ func hasBegunAny(ops map[string]runlog.Op) bool {
 func failureOf(op runlog.Op, file planner.File, onlyStopped bool) *runlog.Failure {
 	subject := fmt.Sprintf("%s %s (%s)", verb(op.Action), file.Display.Label(op.LogicalID), op.Type)
 	failure := &runlog.Failure{Code: "operation_failed", Summary: subject + " failed", Detail: failureDetail(op.Error), LogicalID: op.LogicalID}
+	failure.Advised = op.Error.Advised
 	if onlyStopped {
 		failure.Code = codes.Stopped
 		failure.Summary = subject + " was stopped"
@@ -243,11 +244,12 @@ func (c *closing) warnOfOperations() {
 		case op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.Unchanged(op):
 			c.report(diag.Diagnostic{
 				Severity: diag.Warning, Code: "resource_warning", Stack: c.header.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason,
+				Advised: op.Advised.In(op.Reason),
 			})
 		case runstore.Postponed(op):
 			c.report(diag.Diagnostic{
 				Severity: diag.Warning, Code: codes.DeletePostponed, Stack: c.header.Stack.Name, LogicalID: op.LogicalID,
-				Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason,
+				Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason, Advised: op.Advised.In(op.Reason),
 				Next: "Run the command again in a few hours. It deletes the resource once AWS allows that.",
 			})
 		}

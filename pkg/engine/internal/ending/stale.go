@@ -70,7 +70,7 @@ func unsentWarning(stack addrs.StackRef, id, label string, r *state.Resource, wh
 	case why.Retry:
 		d.Next = "It may not work until it is written again. The next deploy shows that in its plan."
 	case why.Gone && r != nil:
-		d.Next = tasks.AdviceForDeleted(stack, tasks.Finding{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID})
+		d = d.WithNext(tasks.AdviceForDeleted(stack, tasks.Finding{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID}))
 	}
 	return d
 }

@@ -67,8 +67,8 @@ func (c *closing) reportUnfinished(ctx context.Context) error {
 	for _, op := range kept {
 		c.report(diag.Diagnostic{
 			Severity: diag.Warning, Code: "rollback_incomplete", Stack: c.header.Stack.Name, LogicalID: op.LogicalID,
-			Summary: "the rollback keeps " + c.file.Display.Label(op.LogicalID), Detail: op.Reason, Next: next,
-		})
+			Summary: "the rollback keeps " + c.file.Display.Label(op.LogicalID), Detail: op.Reason, Advised: op.Advised.In(op.Reason),
+		}.WithNext(next))
 	}
 	if len(c.header.Unfinished) == 0 || c.header.IsNested() {
 		return nil
@@ -78,8 +78,8 @@ func (c *closing) reportUnfinished(ctx context.Context) error {
 	c.report(diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.Unfinished, Stack: c.header.Stack.Name,
 		Summary: "the run has left " + texts.FirstFew(names, maxNamed) + " unfinished",
-		Detail:  whatGoesOn(failed, spreading), Next: next,
-	})
+		Detail:  whatGoesOn(failed, spreading),
+	}.WithNext(next))
 	return nil
 }
 
@@ -122,25 +122,24 @@ func whatGoesOn(failed, spreading bool) string {
 
 // waysOut returns the commands that go forward and back. revertible is true if the rollback journal has changes that a rollback
 // can revert.
-func waysOut(stack addrs.StackRef, failed, revertible bool) string {
-	deploy := "`slipway deploy " + addrs.InCommand(stack) + "`"
-	forward := "To go forward, run " + deploy + ", with the same app or a corrected one."
+func waysOut(stack addrs.StackRef, failed, revertible bool) diag.Text {
+	deploy := diag.Slipway("deploy").On(stack)
+	forward := diag.Say("To go forward, run ", deploy, ", with the same app or a corrected one.")
 	if failed {
-		forward = "To go forward, correct the app and run " + deploy + "."
+		forward = diag.Say("To go forward, correct the app and run ", deploy, ".")
 	}
 
 	if !revertible {
 		return forward
 	}
-	return forward + " To go back, run `slipway rollback " + addrs.InCommand(stack) + "`."
+	return diag.Say(forward, " To go back, run ", diag.Slipway("rollback").On(stack), ".")
 }
 
 // adviseRecreation returns the warning for a resource whose create a later deploy has awaited in vain.
 func adviseRecreation(stack addrs.StackRef, logicalID string) diag.Diagnostic {
-	command := "`slipway deploy " + addrs.InCommand(addrs.Outermost(stack)) + " --recreate " + planner.ResourceAddress(stack.Name, logicalID) + "`"
+	command := diag.Slipway("deploy").On(addrs.Outermost(stack)).Option("--recreate", planner.ResourceAddress(stack.Name, logicalID))
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.Unfinished, Stack: stack.Name, LogicalID: logicalID,
 		Summary: "the resource has not been stable since it was created",
-		Next:    "If it can't be repaired, replace it with " + command + ". The plan shows whether that loses data.",
-	}
+	}.WithNext("If it can't be repaired, replace it with ", command, ". The plan shows whether that loses data.")
 }

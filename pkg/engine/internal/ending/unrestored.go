@@ -1,7 +1,6 @@
 package ending
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -69,12 +68,14 @@ func unrestoredWarning(stack addrs.StackRef, file planner.File, op runlog.Op, mi
 	label := file.Display.Label(op.LogicalID)
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.NotRestored, Stack: stack.Name, LogicalID: op.LogicalID, Origin: file.Display.Origins[op.LogicalID],
-		Summary: "the rollback has not restored all of " + label, Detail: missed.Reason, Next: missed.Next,
+		Summary: "the rollback has not restored all of " + label, Detail: missed.Reason, Next: missed.Next, Advised: missed.Advised,
 	}
 	if len(missed.Properties) > 0 && !resourcetype.IsStack(op.Type) {
 		d.Summary = "the rollback has not restored " + strings.Join(missed.Properties, ", ") + " of " + label
-		d.Next = cmp.Or(d.Next, "Declare the value that you want, and run `slipway deploy "+addrs.InCommand(addrs.Outermost(stack))+
-			"`. AWS may keep a value that the template only omits.")
+		if d.Next == "" {
+			d = d.WithNext("Declare the value that you want, and run ", diag.Slipway("deploy").On(addrs.Outermost(stack)),
+				". AWS may keep a value that the template only omits.")
+		}
 	}
 	return d
 }

@@ -48,8 +48,8 @@ func (l Locker) Diagnostic(ctx context.Context, ref addrs.StackRef, result Resul
 	if holder != "" {
 		wayOut := diag.Say("To stop the run that has the lock, run ", diag.Slipway("cancel", holder), ".")
 		if l.Log != nil {
-			if why := waits.WhyStillLocked(ctx, l.Log, result.Held.Holder.Owner); why != "" {
-				wayOut = diag.Say(why)
+			if why := waits.WhyStillLocked(ctx, l.Log, result.Held.Holder.Owner); why.Plain != "" {
+				wayOut = why
 			}
 		}
 		*d = d.WithNext(d.Next, " ", wayOut)

@@ -342,8 +342,7 @@ func (d *deployment) checkNoDrift() diag.Diagnostics {
 	}
 	return diag.Diagnostics{{
 		Severity: d.driftSeverity(), Summary: d.refusing() + fmt.Sprintf("there is drift in %d of the resources", len(names)), Detail: texts.FirstFew(names, 5),
-		Next: found.Advice(),
-	}}
+	}}.WithNext(found.Advice())
 }
 
 // checkAllRead reports the resources of which it is not known whether they have drifted.

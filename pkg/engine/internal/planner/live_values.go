@@ -407,10 +407,10 @@ func (d *deployment) warnOfGone(ctx context.Context) (diags diag.Diagnostics, _ 
 	for _, u := range gone {
 		known[u.plan] = append(known[u.plan], u.seen.LogicalID)
 	}
-	advice := map[*Stack]string{}
+	advice := map[*Stack]diag.Text{}
 	for _, u := range gone {
 		p := u.plan
-		if advice[p] == "" {
+		if advice[p].Plain == "" {
 			reader := workingstate.LiveReader{Providers: d.Providers}
 			deleted := reader.WithDeletedNeighbours(u.stack.Acting(ctx, d.req.RunID), p.ref(), p.current.Resources, p.file.Facts.Types, known[p])
 			advice[p] = tasks.AdviceForDeletedBeforeMoves(p.ref(), d.Moves.sourcesOf(p.ref()), deleted...)

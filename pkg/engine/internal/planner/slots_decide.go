@@ -372,7 +372,7 @@ func (d *decision) refuseLastingPolicy(h, next holding, sole bool) bool {
 }
 
 // revertCommand returns the command that puts the policy of an owner in force again.
-func (d *decision) revertCommand(owner holding) string {
+func (d *decision) revertCommand(owner holding) diag.Command {
 	return tasks.DriftCommand(addrs.StackRef{Account: d.ref.Account, Region: owner.Region, Name: owner.Stack}, "--revert")
 }
 

@@ -179,7 +179,7 @@ func whyFailing(logicalID string) string {
 
 // FullWaitCommand returns the deploy that waits for the unstable resources of a stack, and then finishes its cleanup. It also selects the
 // stacks of others, which are values of User.Name.
-func FullWaitCommand(stack addrs.StackRef, others ...string) string {
+func FullWaitCommand(stack addrs.StackRef, others ...string) diag.Command {
 	own := addrs.Outermost(stack)
 	stacks := []addrs.StackRef{own}
 	for _, path := range others {
@@ -187,5 +187,5 @@ func FullWaitCommand(stack addrs.StackRef, others ...string) string {
 			stacks = append(stacks, addrs.StackRef{Name: name})
 		}
 	}
-	return diag.Slipway("deploy").On(stacks...).Flags("--full-wait").String()
+	return diag.Slipway("deploy").On(stacks...).Flags("--full-wait")
 }

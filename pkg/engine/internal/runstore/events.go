@@ -84,7 +84,8 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		SecretHandler: secretHandler(in, op), Advised: op.Advised.In(op.Reason),
 	}
 	if t == runlog.OpRetry && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation {
-		ev.Message, ev.Advised = in.InUseAdvice, in.InUseAdvised
+		ev.Message = in.InUseAdvice
+		ev.Advised = in.InUseAdvised
 	}
 	if op.Status == runlog.OpFailed {
 		ev.Requests = op.Requests
@@ -149,6 +150,7 @@ func WaitEvent(h runlog.Header, why runlog.Waiting) runlog.Event {
 	}
 	ev := RunEvent(h, 0, kind)
 	ev.ID = runlog.EventID(h.Decision, subject+Digest(why.Reason)[:8], kind, 0)
-	ev.Message, ev.Advised = why.Reason, why.Advised
+	ev.Message = why.Reason
+	ev.Advised = why.Advised
 	return ev
 }

@@ -30,7 +30,8 @@ func (s *StackTurn) prepareForInUse(ctx context.Context, in *runstore.OperationI
 		}
 		advice := diag.Say("If the delete can't succeed, cancel the run and run ", addrs.RemoveCommand(s.Header.Stack, name),
 			", which leaves the resource in AWS.")
-		in.InUseAdvice, in.InUseAdvised = advice.Plain, advice.Advised
+		in.InUseAdvice = advice.Plain
+		in.InUseAdvised = advice.Advised
 	}
 
 	in.WaitedEarlier = s.working.DeleteIsExhausted(planned.LogicalID, r)

@@ -34,7 +34,8 @@ func (m redactingProvider) handlerFailure(ctx context.Context, req provider.Requ
 	quiet := *failure
 	quiet.DeniedInLog = quiet.DeniedInLog || provider.MayPass(failure) // The retry of a denial depends on the message.
 	message := diag.Join("\n", withheldFromHandler(), diag.Say(frameworkLog().FindString(failure.Message)))
-	quiet.Message, quiet.Advised = message.Plain, message.Advised
+	quiet.Message = message.Plain
+	quiet.Advised = message.Advised
 	return &quiet
 }
 
