@@ -169,6 +169,11 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	if f.kind == kindPermission && r.Command == runlog.CommandDeploy && r.Stack.Name != "" {
 		f.commands = append(f.commands, rd.onApp("rehearse", r.Header))
 	}
+
+	action := string(op.Action)
+	if plan.IsNestedCleanup(op.ID, op.Type) {
+		action = "clean up"
+	}
 	verb := "could not"
 	next := rd.retryCommand(r.Header)
 	switch {
@@ -181,7 +186,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 		next = rd.slipway("runs watch", top.RunID)
 	}
 	return Cause{
-		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, op.Action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
+		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
 		RunID: r.RunID, Operation: op.ID, Stack: r.Stack.Name, LogicalID: op.LogicalID, Type: op.Type, Origin: op.Origin,
 		ServiceError: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next), lead: lead,
 		Advised: f.advised, Requests: op.Requests, code: op.Code,

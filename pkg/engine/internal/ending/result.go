@@ -142,9 +142,15 @@ func hasBegunAny(ops map[string]runlog.Op) bool {
 
 // failureOf returns the failure of a run that an operation has caused. onlyStopped is true if the real cause is in another run.
 func failureOf(op runlog.Op, file planner.File, onlyStopped bool) *runlog.Failure {
-	subject := fmt.Sprintf("%s %s (%s)", verb(op.Action), file.Display.Label(op.LogicalID), op.Type)
-	failure := &runlog.Failure{Code: "operation_failed", Summary: subject + " failed", Detail: failureDetail(op.Error), LogicalID: op.LogicalID}
-	failure.Advised = op.Error.Advised
+	doing := verb(op.Action)
+	if plan.IsNestedCleanup(op.OpID, op.Type) {
+		doing = "cleaning up"
+	}
+	subject := fmt.Sprintf("%s %s (%s)", doing, file.Display.Label(op.LogicalID), op.Type)
+
+	failure := &runlog.Failure{
+		Code: "operation_failed", Summary: subject + " failed", Detail: failureDetail(op.Error), LogicalID: op.LogicalID, Advised: op.Error.Advised,
+	}
 	if onlyStopped {
 		failure.Code = codes.Stopped
 		failure.Summary = subject + " was stopped"
