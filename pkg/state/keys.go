@@ -26,9 +26,8 @@ func OutermostStack(name string) string {
 	return outermost
 }
 
-// withoutEnvironment returns the name in a stack's address, which may be quoted for a shell.
+// withoutEnvironment returns the name in a stack's address.
 func withoutEnvironment(address string) string {
-	address = strings.Trim(address, "'")
 	return address[strings.LastIndexByte(address, '/')+1:]
 }
 

@@ -424,9 +424,9 @@ func TestWhoDescribesTheHolderOfALock(t *testing.T) {
 }
 
 func TestOnlyTheAdvisedCommandHasTheAddressOfALockedStack(t *testing.T) {
-	const address = "'111122223333/eu-west-1/Shop~Inner'"
+	const address = "111122223333/eu-west-1/Shop~Inner"
 	got := (&LockedError{Stack: address, Region: "eu-west-1", Standing: StandingLock{Unreadable: true}}).Error()
-	if !strings.HasPrefix(got, "stack Shop~Inner in eu-west-1 is locked") || !strings.Contains(got, "`slipway force-unlock "+address+"`") {
+	if !strings.HasPrefix(got, "stack Shop~Inner in eu-west-1 is locked") || !strings.Contains(got, "`slipway force-unlock '"+address+"'`") {
 		t.Errorf("the message is %q", got)
 	}
 }

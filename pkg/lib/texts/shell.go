@@ -30,12 +30,3 @@ func forShellOf(goos, text string) string {
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
-
-// ShellWords returns the words quoted for a shell, each after a space.
-func ShellWords(words []string) string {
-	var line strings.Builder
-	for _, word := range words {
-		line.WriteString(" " + ForShell(word))
-	}
-	return line.String()
-}
