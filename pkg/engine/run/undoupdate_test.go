@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -43,4 +44,37 @@ func TestARollbackIsGivenTheValueFromBeforeTheUpdate(t *testing.T) {
 		"A": queue(object{"MessageRetentionPeriod": 60}), "Bad": object{"Type": "AWS::SQS::Queue", "DependsOn": "A"},
 	})))
 	equal(t, "map[MessageRetentionPeriod:1209600]", fmt.Sprint(former), "the former values are %s")
+}
+
+func TestEveryRollbackRestoresAValueThatTheFailedDeployFirstDeclared(t *testing.T) {
+	for _, nested := range []bool{false, true} {
+		for _, byCommand := range []bool{false, true} {
+			t.Run(fmt.Sprintf("nested=%t,command=%t", nested, byCommand), func(t *testing.T) {
+				w := newWorld(t)
+				var restored any
+				w.cloud.around = func(_ context.Context, _ string, req provider.Request, do try) (provider.Progress, error) {
+					if req.Undoing && req.LogicalID == "A" {
+						restored = req.Properties["MessageRetentionPeriod"]
+					}
+					progress, err := do()
+					progress.Observed = object{"QueueName": "a"}
+					return progress, err
+				}
+				w.succeeded(w.deployAll(w.placed(nested, nil, object{"A": queue(nil)})))
+
+				for id, live := range w.cloud.live {
+					live.Properties = object{"MessageRetentionPeriod": 1209600}
+					w.cloud.live[id] = live
+				}
+
+				failing := object{"A": queue(object{"MessageRetentionPeriod": 60}), "Bad": object{"Type": "AWS::SQS::Queue", "DependsOn": "A"}}
+				w.failed(w.finish(w.submitWith(request.Options{NoRollback: byCommand}, w.placed(nested, nil, failing))))
+				if byCommand {
+					w.rollBackApp()
+				}
+
+				equal(t, "1209600", fmt.Sprint(restored), "the rollback has sent the period %s")
+			})
+		}
+	}
 }
