@@ -2,8 +2,10 @@ package run_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -123,4 +125,30 @@ func TestAConsentOutlastsAForcedUnlock(t *testing.T) {
 	m.buried()
 
 	w.succeeded(w.finish(w.submitWith(request.Options{}, version("new"))), awaits(0))
+}
+
+func TestTheRecoveryOfANestedStackDoesNotKeepACommandFromItsCancellation(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deployAll(w.placed(true, nil, object{"Slow": topic(object{})})))
+	w.cloud.script("delete Slow", script{takes: time.Hour})
+	m := w.submitApp(app{command: runlog.CommandDestroy, stacks: []appStack{{name: "App"}}})
+	for len(w.cloud.steps("delete Slow")) == 0 {
+		w.stepAll()
+	}
+
+	for _, running := range w.running() {
+		running.stop()
+	}
+	w.deadHolders["process-1"] = true
+	next := w.process("process-2")
+	parent := w.children(m.runID)["App"]
+	equal(w, nil, run.StopWaiting(t.Context(), next, parent), "stopping the waits: %v")
+
+	began := w.clk.Now()
+	settled := must(next.Settle(t.Context(), parent.RunID))(t)
+
+	equal(w, false, settled.Settled, "the recovery has ended: %v")
+	if took := w.clk.Now().Sub(began); took > time.Minute {
+		t.Errorf("one call of the recovery has taken %s", took)
+	}
 }

@@ -93,5 +93,11 @@ func (e Executor) recover(ctx context.Context, h runlog.Header, op runlog.Op, st
 	}
 	input.Attempt = op.Attempt
 	input.Stopping = input.Stopping || stopping
-	return e.Execute(ctx, Invocation{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, RunStatus: runlog.StatusSettling, Slice: recoverySlice, lockLost: h.LockLost}, input)
+
+	// The command that waits for this recovery notices its own cancellation only between two calls. beginStop shortens the other slices.
+	slice := recoverySlice
+	if input.Stopping && input.Nested() {
+		slice = stoppingSlice
+	}
+	return e.Execute(ctx, Invocation{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, RunStatus: runlog.StatusSettling, Slice: slice, lockLost: h.LockLost}, input)
 }
