@@ -72,6 +72,8 @@ func stoppables() map[string]stoppable {
 }
 
 func TestTheLawForStopping(t *testing.T) {
+	sample.Slow(t)
+
 	var cases []stoppingCase
 	all := stoppables()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
