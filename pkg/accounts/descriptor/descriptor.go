@@ -74,7 +74,7 @@ type Descriptor struct {
 
 // Protocol is the version of what this release's command line and control plane exchange. The control plane has it in Descriptor.Protocol,
 // and the command line sends it in each submission. A release that adds a field, a query or a key of the admission policy raises it.
-const Protocol = 9
+const Protocol = 10
 
 // CheckProtocol returns the error control_plane_outdated if the control plane's protocol is lower than this program's.
 func (d Descriptor) CheckProtocol() error {
