@@ -128,7 +128,7 @@ func AdvisedBy(err error) Advised {
 }
 
 func advisedBelow(err error) (advised Advised) {
-	if advisor, ok := err.(Advisor); ok { //nolint:errorlint // This function visits each error of the tree.
+	if advisor, ok := err.(Advisor); ok { // This function visits each error of the tree.
 		advised = advisor.AdvisedCommands()
 	}
 
