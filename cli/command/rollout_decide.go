@@ -21,7 +21,7 @@ func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d 
 		}
 		if pending := eventlog.PendingOf(r.Summary); pending != nil {
 			return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+pending.ID()+" waits for approval",
-				"Run ", diag.Slipway("runs", d.Result, pending.ID()), ".")
+				"Run ", diag.Slipway("runs "+d.Result, pending.ID()), ".")
 		}
 		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Heading(),
 			diag.Slipway("runs watch", r.ID).Flags("--until-approval"), " returns when it does.")

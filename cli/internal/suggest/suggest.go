@@ -217,7 +217,7 @@ func (r Request) Complete(root *cobra.Command, advised diag.Command) diag.Comman
 		selectsAgain := (name == "group" && len(advised.Args) > 0) || (name == "preview" && advised.Has("--group"))
 		switch {
 		case advised.Path == "destroy" && selectsAgain:
-		// Leave the flag out, because the advised destroy command already says which stacks to destroy.
+			// Leave the flag out, because the advised destroy command already says which stacks to destroy.
 		case name == "preview" && target.Flag(name) == nil:
 			// The advised command has no --preview flag, so pass the preview's name as CDK context. Otherwise the app would synthesize
 			// its permanent stacks instead of the preview's temporary ones.

@@ -128,11 +128,11 @@ func AdvisedBy(err error) Advised {
 }
 
 func advisedBelow(err error) (advised Advised) {
-	if advisor, ok := err.(Advisor); ok { // This function visits each error of the tree.
+	if advisor, ok := err.(Advisor); ok {
 		advised = advisor.AdvisedCommands()
 	}
 
-	switch err := err.(type) { //nolint:errorlint // As above.
+	switch err := err.(type) { //nolint:errorlint // This function visits each error of the tree.
 	case interface{ Unwrap() error }:
 		advised = advised.And(advisedBelow(err.Unwrap()))
 	case interface{ Unwrap() []error }:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
+	"github.com/slipway-cdk/slipway/pkg/engine/commands"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	runs "github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -46,7 +47,8 @@ func newEngine(t *testing.T, l *life) *engine {
 	objects := new(memory.Objects)
 	e := &engine{ctx: t.Context(), stack: addrs.StackRef{Account: l.account, Region: l.region, Name: "Conf" + l.seed}}
 	e.Engine = &runs.Engine{
-		Objects: objects, Log: new(memory.RunLog), States: &state.Store{Objects: objects, Clock: clk}, Clock: clk, Holder: "conformance",
+		Commands: commands.All{},
+		Objects:  objects, Log: new(memory.RunLog), States: &state.Store{Objects: objects, Clock: clk}, Clock: clk, Holder: "conformance",
 		Providers: &provider.Registry{Direct: map[string]provider.Provider{l.c.Type: observed{l.provider(), l}, rejectedType: rejecting{}}},
 		Facts:     noFacts{}, Executions: e,
 	}

@@ -29,6 +29,7 @@ var lookalikes = map[string][]string{
 	// These strings are keys of annotations on command-line flags.
 	"cli/command/flags.go":                    {"slipway/json", "slipway/group"},
 	"cli/internal/planebuild/build.go":        {"manifest.json"}, // This file belongs to a cloud assembly.
+	"cli/internal/cdkcli/options.go":          {"plan.json"},     // This is an example of a saved plan.
 	"cli/internal/selftest/app.go":            {"manifest.json"},
 	"pkg/setup/planepack/assembly.go":         {"manifest.json"},
 	"pkg/app/assembly/manifest.go":            {"manifest.json"},
