@@ -33,9 +33,14 @@ var ignored = regexp.MustCompile(strings.Join([]string{
 	`\.(durationMs|waitedMs)$`,
 	// The ID of the process, and the random keys of secrets in the vault.
 	`request\.json \.holder$`, `request\.json .*\.(defaults|noEcho)\.\w+$`,
+	// A sealed value has a random nonce.
+	`sidecar\.json .*\.~values$`,
 	// How many waves a run has, and so how often it saves the state, depends on the speed of the machine.
 	`\.(waves|decision)$`, `sidecar\.json \.(previous|assets\.stateDigests)$`,
 }, "|"))
+
+// newKeys are the keys that release 0.12.0 lacks. They are compared only if the earlier program has them.
+var newKeys = []string{"advised", "inUseAdvised", "leftover"}
 
 // words is a set of words.
 type words map[string]bool
@@ -171,7 +176,8 @@ func (m *matcher) compareObjects(path string, was, is map[string]any) {
 	_, isProblem := was["summary"]
 	var added []string
 	for _, key := range slices.Sorted(maps.Keys(is)) {
-		if _, had := was[key]; !had && !(isProblem && key == "code") {
+		mayBeNew := (isProblem && key == "code") || slices.Contains(newKeys, key)
+		if _, had := was[key]; !had && !mayBeNew {
 			added = append(added, key)
 		}
 	}
@@ -256,6 +262,8 @@ func TestOnlyChanceAndNewCodesAreIgnored(t *testing.T) {
 		{"a lost code", `{"summary": "s", "code": "c"}`, `{"summary": "s"}`, false},
 		{"a new code of something else", `{"message": "m"}`, `{"message": "m", "code": "c"}`, false},
 		{"another new key", `{"summary": "s"}`, `{"summary": "s", "next": "n"}`, false},
+		{"new data of advice", `{"summary": "s"}`, `{"summary": "s", "advised": [{"path": "diff"}]}`, true},
+		{"lost data of advice", `{"summary": "s", "advised": [{"path": "diff"}]}`, `{"summary": "s"}`, false},
 		{"another order", `[{"summary": "a"}, {"summary": "b"}]`, `[{"summary": "b"}, {"summary": "a"}]`, false},
 		{"another account", `["123456789012"]`, `["210987654321"]`, false},
 		{"a further line", "a\n", "a\nb\n", false},

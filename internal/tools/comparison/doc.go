@@ -6,7 +6,7 @@
 //
 // The cases are the everyday apps, the edits of edits_test.go, the command sequences of stories_test.go, and the corpus. The test compares
 // the exit code, the output with its diagnostics in their order, and the stored requests, plans, run headers, state and sidecars. It
-// ignores run IDs, times and generated names.
+// ignores run IDs, times, generated names, and the new keys that differences_test.go lists.
 //
 // The files have the build tag "outsidedata", so that `make test` leaves them out. Only the cases of the corpus need that data.
 package comparison
