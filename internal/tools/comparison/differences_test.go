@@ -34,7 +34,7 @@ var ignored = regexp.MustCompile(strings.Join([]string{
 	// The ID of the process, and the random keys of secrets in the vault.
 	`request\.json \.holder$`, `request\.json .*\.(defaults|noEcho)\.\w+$`,
 	// A sealed value has a random nonce.
-	`sidecar\.json .*\.~values$`,
+	`sidecar\.json .*\.masked\..*\.(~values|@)$`,
 	// How many waves a run has, and so how often it saves the state, depends on the speed of the machine.
 	`\.(waves|decision)$`, `sidecar\.json \.(previous|assets\.stateDigests)$`,
 }, "|"))
