@@ -33,9 +33,14 @@ func TestAnEventBusKeepsTheStatementsOfOtherResources(t *testing.T) {
 		runScript(t, updating(bus, "bus", old, changed), "stop", shared, exchange{"PutPermission", "new grant !old", stop})
 	})
 	t.Run("when a rollback removes its policy", func(t *testing.T) {
-		runScript(t, rollingBack(bus, "bus", old, `{}`), "stop", shared, exchange{"PutPermission", "grant !old", stop})
+		runScript(t, rollingBack(bus, "bus", old, `{}`), "stop", shared, exchange{"RemovePermission", "old !RemoveAllPermissions", stop})
 	})
-	t.Run("and has no policy without them", func(t *testing.T) {
-		runScript(t, updating(bus, "bus", old, `{}`), "stop", alone, exchange{"RemovePermission", "RemoveAllPermissions", stop})
+	t.Run("that somebody adds after its read", func(t *testing.T) {
+		runScript(t, updating(bus, "bus", old, `{}`), "stop", alone, exchange{"RemovePermission", "old !RemoveAllPermissions", stop})
+	})
+	t.Run("by adding a single statement", func(t *testing.T) {
+		const granting = `{"Policy": {"Statement": [{"Sid": "old"}, {"Sid": "new", "Effect": "Allow", "Action": "events:PutEvents",
+			"Principal": {"AWS": "arn:aws:iam::444455556666:root"}, "Resource": "arn:aws:events:eu-west-1:123456789012:event-bus/bus"}]}}`
+		runScript(t, updating(bus, "bus", old, granting), "stop", shared, exchange{"PutPermission", "444455556666 !Policy", stop})
 	})
 }

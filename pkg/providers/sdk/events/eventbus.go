@@ -7,7 +7,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
-	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 // busProperties are all set by one UpdateEventBus call.
@@ -54,45 +53,6 @@ func busARN(c *call) *string {
 		return &arn
 	}
 	return aws.String("arn:" + sdk.Partition(c.Region) + ":events:" + c.Region + ":" + c.Account + ":event-bus/" + c.PhysicalID)
-}
-
-// policyToPut returns the template's policy with the live statements that it has never had, such as those of an
-// AWS::Events::EventBusPolicy. PutPermission replaces all statements.
-func policyToPut(ctx context.Context, c *call) (any, error) {
-	if c.Previous == nil {
-		return c.Properties["Policy"], nil
-	}
-	out, err := c.Client.DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &c.PhysicalID})
-	if err != nil {
-		return nil, err
-	}
-
-	keeping, unclear := c.KeepingLinks(ctx, map[string]any{"Policy": sdk.ParseDocument(out.Policy)})
-	if len(unclear) > 0 {
-		c.NotInForce(*provider.UnclearItems(unclear))
-	}
-	return keeping.Properties["Policy"], nil
-}
-
-func putPolicy(ctx context.Context, c *call) error {
-	document, err := policyToPut(ctx, c)
-	if err != nil {
-		return err
-	}
-
-	if document == nil {
-		_, err := c.Client.RemovePermission(ctx, &eventbridge.RemovePermissionInput{EventBusName: &c.PhysicalID, RemoveAllPermissions: true})
-		if errorKinds.IsKind(err, provider.KindNotFound) { // NotFound may refer to the policy or to the bus itself.
-			_, err = c.Client.DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &c.PhysicalID})
-		}
-		return err
-	}
-	policy, err := sdk.Document(document)
-	if err != nil {
-		return err
-	}
-	_, err = c.Client.PutPermission(ctx, &eventbridge.PutPermissionInput{EventBusName: &c.PhysicalID, Policy: &policy})
-	return err
 }
 
 // readBus reports the policy only if the template or the state has one, because AWS::Events::EventBusPolicy also adds statements to it.
