@@ -1,6 +1,8 @@
 package resourcetype
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,12 +37,40 @@ func (r ForcedReset) AppliesTo(current any, properties map[string]any) bool {
 // defaultAuthorizerTTL is in seconds.
 const defaultAuthorizerTTL = 300
 
+// defaultPasswordLength is the minimum of defaultPasswordPolicy, which a user pool gets without a policy of its own.
+const defaultPasswordLength = 8
+
+var defaultPasswordPolicy = map[string]any{
+	"MinimumLength": defaultPasswordLength, "RequireLowercase": true, "RequireNumbers": true, "RequireSymbols": true, "RequireUppercase": true,
+}
+
 var (
 	// A shorter cache ends revoked access sooner, so it stays.
 	ifCachedLonger = ResetCondition{"if it was longer", func(current any, _ map[string]any) bool {
 		text, _ := jsonvalue.FormatScalar(current)
 		seconds, err := strconv.Atoi(text)
 		return err != nil || seconds > defaultAuthorizerTTL
+	}}
+
+	// An HTTP API rejects the setting, which only a WebSocket API has.
+	ifOn = ResetCondition{"if it was on", func(current any, _ map[string]any) bool { return isOn(current) }}
+
+	// LITE costs less than the default, and threat protection needs PLUS.
+	ifPlusIsUnused = ResetCondition{"if it was PLUS, and threat protection is off", func(current any, p map[string]any) bool {
+		return current == "PLUS" && cmp.Or(textAt(p, "UserPoolAddOns", "AdvancedSecurityMode"), "OFF") == "OFF"
+	}}
+
+	// A policy that is stricter than the default in any way stays.
+	ifWeakerPasswords = ResetCondition{"if it was weaker", func(current any, _ map[string]any) bool {
+		number := func(field string) int {
+			n, _ := strconv.Atoi(scalarAt(current, field))
+			return n
+		}
+		requiresAll := !slices.ContainsFunc([]string{"Lowercase", "Numbers", "Symbols", "Uppercase"}, func(class string) bool {
+			return scalarAt(current, "Require"+class) != "true"
+		})
+		isStricter := number("MinimumLength") > defaultPasswordLength || number("PasswordHistorySize") > 0
+		return !isStricter && (!requiresAll || number("MinimumLength") < defaultPasswordLength)
 	}}
 
 	// Turning SSE-SQS on would take the place of a KMS key.
@@ -86,9 +116,14 @@ var forcedResets = map[string][]ForcedReset{
 		{Path: "TracingEnabled", Value: false, Source: restStageDefaults},
 	},
 	"AWS::ApiGatewayV2::Stage": {
+		{"DefaultRouteSettings.DataTraceEnabled", false, apiDefault("apigatewayv2/latest/api-reference", "apis-apiid-stages"), ifOn},
 		{Path: "DefaultRouteSettings.DetailedMetricsEnabled", Value: false, Source: cdkDefault("aws_apigatewayv2.StageOptions")},
 	},
 	"AWS::AppSync::GraphQLApi": {{Path: "XrayEnabled", Value: false, Source: cdkDefault("aws_appsync.GraphqlApiProps")}},
+	"AWS::Cognito::UserPool": {
+		{"Policies.PasswordPolicy", defaultPasswordPolicy, documentedDefault("cognito-userpool"), ifWeakerPasswords},
+		{"UserPoolTier", "ESSENTIALS", documentedDefault("cognito-userpool"), ifPlusIsUnused},
+	},
 	"AWS::EC2::ClientVpnEndpoint": {
 		{Path: "DisconnectOnSessionTimeout", Value: true, Source: clientVPNDefaults},
 		{Path: "SplitTunnel", Value: false, Source: clientVPNDefaults},

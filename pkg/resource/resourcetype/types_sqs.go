@@ -14,7 +14,7 @@ var sqsTypes = []Facts{
 				Resets: values{
 					"ContentBasedDeduplication": false, "DelaySeconds": 0, "MaximumMessageSize": 262144, "MessageRetentionPeriod": 345600,
 					"ReceiveMessageWaitTimeSeconds": 0, "VisibilityTimeout": 30,
-					"KmsMasterKeyId": Described("none (no encryption unless SqsManagedSseEnabled is true)"),
+					"KmsMasterKeyId": Described("none (SQS encrypts with its own key, unless SqsManagedSseEnabled is false)"),
 				},
 			},
 			{Source: documentedDefault("sqs-queue"), Resets: values{"KmsDataKeyReusePeriodSeconds": 300}},

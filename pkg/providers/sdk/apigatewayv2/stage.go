@@ -100,6 +100,15 @@ func putRouteSettings(ctx context.Context, c *call) error {
 	if err := sdk.Into(c.Properties, &in, nil, "RouteSettings"); err != nil {
 		return err
 	}
+
+	// UpdateStage keeps a field that it is not sent, and this one logs the bodies of requests.
+	previous, _ := c.Previous["RouteSettings"].(map[string]any)
+	for key, settings := range in.RouteSettings {
+		if settings.DataTraceEnabled == nil && sdk.Text(sdk.Dig(previous[key], "DataTraceEnabled")) == "true" {
+			settings.DataTraceEnabled = new(false)
+			in.RouteSettings[key] = settings
+		}
+	}
 	_, err := c.Client.UpdateStage(ctx, &in)
 	return err
 }

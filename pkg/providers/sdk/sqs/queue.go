@@ -87,11 +87,11 @@ func putQueueAttributes(ctx context.Context, c *call) error {
 		}
 	}
 	// If the template omits SqsManagedSseEnabled, normally don't send it, because SQS rejects a request that enables both KMS and
-	// SQS-managed encryption. The exception is a rollback to a template without a KMS key. It restores SQS-managed encryption, the default
-	// for a new queue.
+	// SQS-managed encryption. A queue that loses its KMS key gets SQS-managed encryption, the default for a new queue, because SQS would
+	// leave it unencrypted. A rollback restores that default too.
 	if !c.Has("SqsManagedSseEnabled") {
 		delete(attributes, "SqsManagedSseEnabled")
-		if c.Undoing && c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || c.Changed("SqsManagedSseEnabled")) {
+		if c.Text("KmsMasterKeyId") == "" && (c.Changed("KmsMasterKeyId") || (c.Undoing && c.Changed("SqsManagedSseEnabled"))) {
 			attributes["SqsManagedSseEnabled"] = "true"
 		}
 	}
