@@ -71,7 +71,7 @@ func (app *App) runUntilIntact(
 	}
 }
 
-const adviceOnOutputs = `If the app writes that file, add it to .gitignore, and to "watch.exclude" in cdk.json.`
+const adviceOnOutputs = `If the app writes that file, put it into a directory such as build, and add that to .gitignore and to "watch.exclude" in cdk.json.`
 
 // doubt is the reason why a new asset may not match its hash.
 type doubt struct {

@@ -43,6 +43,8 @@ type assetCheck struct {
 	unconfirmed []string
 	// doubted has the content of the assets that were in doubt after the previous run.
 	doubted map[outdir.Fingerprint]bool
+	// ignoredWrites are the files that Git ignores, and that were written during an earlier run.
+	ignoredWrites []string
 }
 
 func newAssetCheck(opts synth.Options, staging *outdir.Staging) (*assetCheck, error) {
@@ -75,25 +77,44 @@ func (c *assetCheck) written(ctx context.Context) string {
 	return c.writtenInRepository(ctx)
 }
 
-// writtenInRepository returns a file of the app's Git repository that was written during the run, unless Git ignores it. The sources of
-// assets are often beside the app's directory, or excluded from the watch.
+// generated has the patterns of the files that tools write. If Git ignores such a file, it is not taken for the source of an asset.
+var generated = strings.Fields(`.*/ node_modules/ venv/ __pycache__/ cdk.out*/ bin/ build/ coverage/ dist/ obj/ out/ target/ *.d.ts *.map *.tsbuildinfo`)
+
+// writtenInRepository returns a file of the app's Git repository that was written during the run. The sources of assets are often beside the
+// app's directory, excluded from the watch, or ignored by Git. An ignored file that is written in a second run counts as the app's output.
 func (c *assetCheck) writtenInRepository(ctx context.Context) string {
-	git := exec.CommandContext(ctx, "git", "--no-optional-locks", "ls-files", "-z", "--cached", "--others", "--exclude-standard", ":/")
-	git.Dir = c.sources.Root
-	list, _ := git.Output() // The app need not be in a repository.
+	names := c.listFiles(ctx, "--cached", "--others", "--exclude-standard")
+	notIgnored := collections.Set(names)
+	written := slices.DeleteFunc(names, func(name string) bool { return !c.wasWritten(name) })
 
-	for name := range strings.SplitSeq(string(list), "\x00") {
-		path := filepath.Join(c.sources.Root, name)
-		if name == "" || strings.HasSuffix(name, ".log") || name == "cdk.context.json" || isWithin(c.output, path) {
-			continue
-		}
-
-		info, err := os.Stat(path)
-		if err == nil && info.ModTime().After(c.start) && !info.ModTime().After(time.Now()) {
-			return name
+	exclusions := collections.Map(generated, func(pattern string) string { return "--exclude=" + pattern })
+	for _, name := range c.listFiles(ctx, append(exclusions, "--others")...) {
+		isCompiled := notIgnored[strings.TrimSuffix(name, ".js")+".ts"] // TypeScript writes its output beside its source.
+		if !notIgnored[name] && !isCompiled && !slices.Contains(c.ignoredWrites, name) && c.wasWritten(name) {
+			c.ignoredWrites = append(c.ignoredWrites, name)
+			written = append(written, name)
 		}
 	}
-	return ""
+	return cmp.Or(written...)
+}
+
+// wasWritten reports whether a file that may be a source has been written since the run began.
+func (c *assetCheck) wasWritten(name string) bool {
+	path := filepath.Join(c.sources.Root, name)
+	if name == "" || strings.HasSuffix(name, ".log") || name == "cdk.context.json" || isWithin(c.output, path) {
+		return false
+	}
+
+	info, err := os.Stat(path)
+	return err == nil && info.ModTime().After(c.start) && !info.ModTime().After(time.Now())
+}
+
+// listFiles returns what `git ls-files` lists of the whole repository, relative to the app's directory.
+func (c *assetCheck) listFiles(ctx context.Context, flags ...string) []string {
+	git := exec.CommandContext(ctx, "git", slices.Concat([]string{"--no-optional-locks", "ls-files", "-z"}, flags, []string{":/"})...)
+	git.Dir = c.sources.Root
+	list, _ := git.Output() // The app need not be in a repository.
+	return strings.Split(string(list), "\x00")
 }
 
 // judge returns the doubt about the assets of a run, or nil if all are intact. It removes those that the next run must not reuse.
