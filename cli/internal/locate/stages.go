@@ -68,7 +68,7 @@ func (sel *Selector) ChooseWithStages(
 	inAccount := sel.WithDefaultEnvironment(opts)
 	inAccount.Account = sel.Scope.Account
 	if refused, explicit := rule.Check(asm, patterns, inAccount); refused != nil {
-		refused.Next = adviceForStages(explicit)
+		refused.Next = adviceForStages(topLevelOf(asm, explicit, inAccount), explicit)
 		return nil, diag.Diagnostics{*refused}
 	}
 
@@ -78,9 +78,40 @@ func (sel *Selector) ChooseWithStages(
 	return sel.ChooseStacks(ctx, asm, patterns, opts)
 }
 
-func adviceForStages(explicit []string) string {
-	return "Name the Stages or stacks that you mean. To select all of these, pass " + strings.Join(collections.Map(explicit, texts.ForShell), " ") +
-		" in place of --all or '*'."
+// maxTopLevelNames is the number of top-level stacks up to which an advice names each.
+const maxTopLevelNames = 6
+
+// topLevelOf returns the patterns for those of the selected stacks that are in no Stage, or nil if there are none.
+func topLevelOf(asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) []string {
+	opts.All = false
+	opts.Exclusively = true
+	selected, _, _ := assembly.Select(asm, patterns, opts)
+
+	if names := namesOfTopLevel(selected); len(names) <= maxTopLevelNames {
+		return names
+	}
+	inStages := slices.DeleteFunc(selected, func(s *assembly.Stack) bool { return s.Stage() == "" })
+	return slices.Concat(patterns, assembly.Excluding(asm, inStages))
+}
+
+func namesOfTopLevel(stacks []*assembly.Stack) (names []string) {
+	for _, s := range stacks {
+		if s.Stage() == "" {
+			names = append(names, s.DisplayName)
+		}
+	}
+	return names
+}
+
+// adviceForStages begins with the selection of the CDK CLI, which has only the top-level stacks.
+func adviceForStages(topLevel, all []string) string {
+	pass := func(patterns []string) string {
+		return "pass " + strings.Join(collections.Map(patterns, texts.ForShell), " ")
+	}
+	if len(topLevel) == 0 {
+		return "Name the Stages or stacks that you mean. To select all of these, " + pass(all) + " in place of --all or '*'."
+	}
+	return "To select the top-level stacks, as cdk does, " + pass(topLevel) + " in place of --all or '*'. To select the Stages too, " + pass(all) + "."
 }
 
 // leftToPipelines returns the stacks that an implicit selection leaves out, because their Stage belongs to a pipeline.
@@ -118,6 +149,6 @@ func RefuseSeveralStages(stacks []*assembly.Stack) error {
 	if refused == nil {
 		return nil
 	}
-	refused.Next = adviceForStages(collections.Map(stacks, func(s *assembly.Stack) string { return s.DisplayName }))
+	refused.Next = adviceForStages(namesOfTopLevel(stacks), collections.Map(stacks, func(s *assembly.Stack) string { return s.DisplayName }))
 	return diag.Diagnostics{*refused}
 }
