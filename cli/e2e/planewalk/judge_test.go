@@ -223,6 +223,9 @@ func (w *walk) judgeOffer(o offer) {
 	w.note("%s %s", o.kind, o.subject)
 	w.seen[o.kind]++
 	id, err := o.take()
+	if err != nil && w.isOvertaken(o, err) {
+		err = w.run(approver, nil, "runs", "reject", o.subject, "--yes").err()
+	}
 	if err != nil {
 		w.broken(isAccepted, "%v", err)
 		return
@@ -240,6 +243,20 @@ func (w *walk) judgeOffer(o offer) {
 	if isRetry && eventlog.HasReason(w.summary(id).Failure, "stale") {
 		w.broken(leadsOnward, "%s has failed: %s", id, w.summary(id).Failure.Error)
 	}
+}
+
+// isOvertaken reports whether an approval was rightly refused as stale, with the advice to reject the run. Only a run's page reads the
+// states, so the other views can't know that another run has changed one of its stacks in the meantime.
+func (w *walk) isOvertaken(o offer, refusal error) bool {
+	if !strings.HasSuffix(o.kind, "runs approve") || !strings.Contains(refusal.Error(), "`slipway runs reject "+o.subject+"`") {
+		return false
+	}
+
+	waiting := w.header(o.subject)
+	return slices.ContainsFunc(w.runs.ended(), func(id string) bool {
+		h := w.header(id)
+		return h.Kind == runlog.KindStack && h.FinishedAt.After(waiting.CreatedAt) && strings.Contains(refusal.Error(), "stack "+h.Stack.Name+" ")
+	})
 }
 
 // deploymentsOf counts the deployments of a rollout that have been admitted.

@@ -85,6 +85,8 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 			return nil, nil
 		case review.Approved && frozen != nil:
 			return nil, approvalFrozen(diag.Error, sub.Run, frozen)
+		case review.Approved && len(stale) > 0:
+			return nil, staleRefusal(sub.Run, stale)
 		case review.Approved && decision.Digest != "" && decision.Digest != digestOf(sub.Run, mine):
 			return nil, rejection(codes.StalePlan, "the approval is not for the plan that you would approve now",
 				"the admission policy has changed which stacks you may review",
@@ -113,7 +115,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	asked.Warnings = append(withoutFreezes(asked.Warnings), stale...)
 	if decision.Verdict == "" {
 		asked.Warnings = append(asked.Warnings, approvalFrozen(diag.Warning, sub.Run, frozen)...)
-		asked.Actions = standing.OnlyReject(approvalFrozen(diag.Error, sub.Run, frozen))
+		asked.Actions = standing.OnlyReject(append(approvalFrozen(diag.Error, sub.Run, frozen), staleRefusal(sub.Run, stale)...))
 	}
 	return asked, nil
 }
@@ -165,4 +167,13 @@ func (a *uploadAdmission) reviewable(req request.Request, asked approval.Request
 		return nil, nil, rejection(codes.NotAdmitted, "you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}
 	return mine, completed, nil
+}
+
+// staleRefusal returns the error for the approval of a run whose plan has the given warnings of staleness, or nil if there are none.
+func staleRefusal(runID string, stale diag.Diagnostics) diag.Diagnostics {
+	if len(stale) == 0 {
+		return nil
+	}
+	return rejection(codes.StalePlan, "run "+runID+" can't be approved, because its plan is stale", stale[0].Summary,
+		"Run ", diag.Slipway("runs reject", runID), ", and ask the requester to run the command again.")
 }

@@ -89,8 +89,8 @@ func TestARunThatIsNotApprovedChangesNothing(t *testing.T) {
 		}, "has expired"},
 		"the state has changed": {func(c *company, id string) {
 			c.succeeds(c.requestDeploy(admin, "web", two("other")))
-			must(c.review(olivia, id, approval.Approve))(c)
-		}, "the plan is stale"},
+			c.refusesReview(olivia, id, approval.Approve, "its plan is stale")
+		}, "has expired"},
 		"a value that it reads has changed": {func(c *company, id string) {
 			c.ssm["name"] = "new-after-the-review"
 			must(c.review(olivia, id, approval.Approve))(c)
@@ -185,8 +185,9 @@ func TestAStateCommandNeedsApprovalUnlessItOnlyReads(t *testing.T) {
 		outdated := c.request(ann, "web", nil, remove)
 		c.waiting(outdated)
 		c.succeeds(c.requestDeploy(admin, "web", two("new")))
-		must(c.review(olivia, outdated, approval.Approve))(c)
-		c.fails(outdated, "the plan is stale")
+		c.refusesReview(olivia, outdated, approval.Approve, "its plan is stale")
+		must(c.review(olivia, outdated, approval.Reject))(c)
+		c.fails(outdated, "rejected")
 
 		id := c.request(ann, "web", nil, remove)
 		c.waiting(id)
