@@ -86,6 +86,8 @@ func writesOf(ctx context.Context, log timeline.Log, h runlog.Header) (findings,
 		case effect != runchanges.Applied || op.Role().Old:
 		case slices.Contains(renewing, op.Action):
 			f.renewed[op.LogicalID] = true
+		case run.Command == runlog.CommandDeploy || run.Command == runlog.CommandRollback:
+			f.written[op.LogicalID] = op.Reverted // A provider sends only what differs, so any other update may leave the drift in place.
 		default:
 			f.written[op.LogicalID] = runchanges.PropertiesOf(op)
 		}
@@ -189,7 +191,7 @@ func (a *activity) unreadForDrift(s *history) []runlog.Header {
 	})
 }
 
-// stillDrifted returns the findings of a check, without the resources and the properties that later runs have written.
+// stillDrifted returns the findings of a check, without those that later runs have reverted, accepted, replaced or removed.
 func (a *activity) stillDrifted(s *history, check runlog.Header) (left []runlog.Event) {
 	if len(a.findings[check.RunID].drifted) == 0 {
 		return nil
@@ -323,7 +325,7 @@ func (a *activity) driftOf(ref addrs.StackRef, s *history) *drift {
 		d.Status = "drifted"
 	} else if found > 0 {
 		d.Status = "outdated"
-		d.Problem = "The check found drift in " + texts.Plural(found, "resource") + ", which later runs have written or removed."
+		d.Problem = "The check found drift in " + texts.Plural(found, "resource") + ", which later runs have reverted or removed."
 	}
 	return d
 }

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -81,8 +82,8 @@ func TestWhatLaterRunsDoToTheFindingsOfACheck(t *testing.T) {
 		want    string
 	}{
 		"an update of something else keeps them": {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", nil, nil)}, "drifted Jobs.A Jobs.B"},
-		"an update ends what it overwrites":      {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, nil)}, "drifted Jobs.B"},
-		"without findings the check is outdated": {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, b)}, "outdated"},
+		"an update may leave what it overwrites": {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, nil)}, "drifted Jobs.A Jobs.B"},
+		"without findings the check is outdated": {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", nil, slices.Concat(a, b))}, "outdated"},
 		"a rollback undoes no revert of drift":   {runlog.CommandDeploy, []runlog.Event{done("Jobs", "update", a, b), undone}, "drifted Jobs.A"},
 		"a replacement ends them":                {runlog.CommandDeploy, []runlog.Event{done("Jobs", "replace", nil, nil)}, "outdated"},
 		"a replacement that is rolled back does not": {
