@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
@@ -261,4 +262,27 @@ func TestAnOwnerCantFollowASubscriberInItsNestedStack(t *testing.T) {
 
 	w.failed(w.deployAll(app(true)), says("Owner would erase the notifications of Added of stack App~Kid"))
 	w.succeeded(w.deployAll(app(false)))
+}
+
+func TestTwoResourcesCanSwapTheirLinksThroughUnknownValues(t *testing.T) {
+	w := newWorld(t)
+	w.answerLookups()
+	stack := func(first, second string) appStack {
+		return filled("App", object{
+			"One": lookup(first), "Other": lookup(second),
+			"First":  with(membersOf(att("One", "Value"), []any{"ann"}), object{"DependsOn": "Other"}),
+			"Second": with(membersOf(att("Other", "Value"), []any{"ann"}), object{"DependsOn": "One"}),
+		})
+	}
+	w.succeeded(w.deployAll(stack("admins", "readers")))
+
+	around := w.cloud.around
+	w.cloud.around = func(ctx context.Context, step string, req provider.Request, do try) (provider.Progress, error) {
+		if req.Type == "AWS::IAM::UserToGroupAddition" && len(jsonvalue.Items(req.Previous["Users"])) > 0 && req.Previous["GroupName"] != req.Properties["GroupName"] {
+			t.Errorf("%s would remove the user from %s", req.LogicalID, req.Previous["GroupName"])
+		}
+		return around(ctx, step, req, do)
+	}
+
+	w.succeeded(w.deployAll(stack("readers", "admins")))
 }

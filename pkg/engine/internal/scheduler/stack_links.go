@@ -33,7 +33,7 @@ func (s *StackTurn) sharedLinks(planned plan.Operation, in runstore.OperationInp
 	after := slot.LinksAndInline(s.Header.Stack.Region, planned.Type, physicalID, in.Properties)
 
 	for _, l := range slot.Missing(before, after) {
-		if s.linkStays(planned, l) {
+		if s.linkStays(planned, l) || s.arrivesElsewhere(planned, l) {
 			keys = append(keys, l.Key)
 		}
 	}
@@ -140,6 +140,50 @@ func (s *StackTurn) linkStays(planned plan.Operation, l slot.Link) bool {
 		other, changes := s.byID[id]
 		return !changes || (other.Action != plan.ActionDelete && s.Ops[id].Status.Ended())
 	})
+}
+
+// arrivesElsewhere reports whether another operation that has not ended declares a link. The plan can't know that if two resources swap
+// their links through unknown values, and the removal by one could then follow the addition by the other.
+func (s *StackTurn) arrivesElsewhere(planned plan.Operation, l slot.Link) bool {
+	if l.Rule.FailsIfPresent {
+		return false // The addition would fail.
+	}
+
+	for _, other := range s.byID {
+		if slices.Contains(other.DependsOn, planned.ID) {
+			continue // It adds the link after the removal.
+		}
+
+		mayDeclare := slices.ContainsFunc(resourcetype.LinksOf(other.Type), func(r resourcetype.Link) bool { return r.Kind == l.Kind })
+		writes := other.Phase == planned.Phase && other.Action != plan.ActionDelete && other.Action != plan.ActionForget
+		if !mayDeclare || !writes || other.LogicalID == planned.LogicalID || s.Ops[other.ID].Status.Ended() {
+			continue
+		}
+		if r := s.entryAfter(other); r != nil && planner.DeclaresLink(s.Header.Stack.Region, r, l) {
+			return true
+		}
+	}
+	return false
+}
+
+// entryAfter returns the resource that an operation will write, as far as its values are known by now, or nil.
+func (s *StackTurn) entryAfter(op plan.Operation) *state.Resource {
+	if op.Role().Undo {
+		return runstore.Resource(s.Ops[op.Undoes].Before)
+	}
+	if s.resolves == nil || s.tmpl.Resources[op.LogicalID] == nil {
+		return nil
+	}
+
+	properties, _, err := s.resolves.ResolvePropertiesMarked(s.tmpl.Resources[op.LogicalID].Properties, "Properties")
+	if err != nil {
+		return nil // Its own operation reports that.
+	}
+	r := &state.Resource{ResourceType: op.Type, Properties: properties}
+	if was := s.before(op); was != nil && op.Action == plan.ActionUpdate {
+		r.PhysicalID = was.PhysicalID
+	}
+	return r
 }
 
 // declaredByAnother reports whether the plan, or an entry of the state that counts, shows another resource that declares a link.
