@@ -55,31 +55,57 @@ func (c *change) warnOfIgnoredLevel() {
 	}})
 }
 
-// askIfNeeded asks the user to approve a plan that needs it, and returns an error unless the user does. A loss needs an answer at every
-// level. If nobody can give one, the deploy starts nevertheless: the planner refuses it, or holds it for an admission rule's approval.
+// askIfNeeded asks the user to approve a plan that needs it, and returns an error unless the user does.
 func (c *change) askIfNeeded(ctx context.Context, p planned) (asked bool, _ error) {
-	loses := len(planrisk.Unconsented(p.views)) > 0
-	if atRisk := c.statefulAtRisk(p.views); c.flags.keepsStateful != "" && (loses || len(atRisk) > 0) {
-		return true, c.approveStateful(ctx, p, atRisk)
+	switch {
+	case c.asksAboutData(p.views):
+		return true, c.approveStateful(ctx, p, c.statefulAtRisk(p.views))
+	case c.asksAboutPlan(p.views):
+		return true, c.approve(ctx, p)
+	}
+	return false, nil
+}
+
+// asksAboutData reports whether watch or --hotswap has to ask, whatever the flags say.
+func (c *change) asksAboutData(list []plan.StackView) bool {
+	return c.flags.keepsStateful != "" && (len(planrisk.Unconsented(list)) > 0 || len(c.statefulAtRisk(list)) > 0)
+}
+
+// asksAboutPlan reports whether the plans need an answer. A loss needs one at every level. If nobody can give one, the deploy starts
+// nevertheless: the planner refuses it, or holds it for an admission rule's approval.
+func (c *change) asksAboutPlan(list []plan.StackView) bool {
+	if c.flags.Yes {
+		return false
 	}
 
-	reachesLevel := plancheck.Reaches(c.flags.cdkCompat.RequireApproval, c.unallowed(p.views)) || planrisk.RevertsDrift(p.views)
-	asksAboutLoss := loses && c.Streams.InTerminal
-	if c.flags.Yes || (!reachesLevel && !asksAboutLoss) {
-		return false, nil
+	mayLose := len(planrisk.Unconsented(list))+len(planrisk.Possible(list)) > 0
+	reachesLevel := plancheck.Reaches(c.flags.cdkCompat.RequireApproval, c.unallowed(list)) || planrisk.RevertsDrift(list)
+	return reachesLevel || (mayLose && c.Streams.InTerminal)
+}
+
+// toShow returns the plans as the command prints them. They have variables and user data only if a person reviews them, because those
+// often hold secrets, and the output of a job is kept in its log.
+func (c *change) toShow(list []plan.StackView) []plan.StackView {
+	isReviewed := c.flags.DryRun || (c.Streams.InTerminal && (c.asksAboutData(list) || c.asksAboutPlan(list)))
+	if isReviewed {
+		return list
 	}
-	return true, c.approve(ctx, p)
+	return plan.WithoutFreeText(list)
 }
 
 // showLosses names the losses to which an answer would consent, and the commands that would avoid them.
 func (c *change) showLosses(list []plan.StackView) {
+	name := func(losses []planrisk.StackLoss) string {
+		return texts.FirstFew(slices.Compact(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Summary })), namedLosses)
+	}
 	losses := planrisk.Unconsented(list)
-	if len(losses) == 0 {
-		return
+	if len(losses) > 0 {
+		c.Streams.Notice("This deploy loses data: %s.", name(losses))
+	}
+	if possible := planrisk.Possible(list); len(possible) > 0 {
+		c.Streams.Notice("This deploy may lose data: %s.", name(possible))
 	}
 
-	clauses := slices.Compact(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Summary }))
-	c.Streams.Notice("This deploy loses data: %s.", texts.FirstFew(clauses, namedLosses))
 	commands := map[string]diag.Text{}
 	for _, l := range losses {
 		if l.Instead != "" {

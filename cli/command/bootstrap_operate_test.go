@@ -147,9 +147,9 @@ func TestALostTableIsRecreated(t *testing.T) {
 	}
 	o.run(ExitFailed, "sandbox show AWS::DynamoDB::Table "+lost.PhysicalID)
 	o.run(ExitDone, "state rm SlipwayControlPlane Table --force --yes")
-	const consent = "--allow-change stateful=SlipwayControlPlane/Descriptor"
+	const consent = "stateful=SlipwayControlPlane/Descriptor#Value"
 	o.run(ExitFailed, install, consent)
-	o.run(ExitDone, install+" "+consent, "1 created")
+	o.run(ExitDone, install+" --allow-change "+consent, "1 created")
 	table := o.resource("SlipwayControlPlane", "Table").PhysicalID
 	o.run(ExitDone, "sandbox show AWS::DynamoDB::Table "+table)
 	o.run(ExitDone, "sandbox show AWS::SSM::Parameter /slipway/control-plane", table+" 77")

@@ -183,6 +183,7 @@ func (c *change) execute(ctx context.Context) error {
 
 	sub := run.Submission{Command: c.command, Options: c.options.Options, Parameters: c.parameters, Detach: c.flags.Detach, Caller: caller(c.Getenv)}
 	sub.Watch = c.flags.keepsStateful == "watch"
+	sub.Hotswap = c.flags.keepsStateful == "--hotswap"
 	sub.Message = c.flags.Message
 	found := make(chan gitRevision, 1)
 	if c.command == runlog.CommandDeploy && !c.flags.DryRun {
@@ -209,8 +210,12 @@ func (c *change) execute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	shown := c.toShow(p.views)
+	if c.reports.Plans != nil {
+		c.reports.Plans = shown
+	}
 	if p.views != nil && c.printsPlan {
-		c.Streams.Plan(c.Streams.Out, p.views, views.Summary)
+		c.Streams.Plan(c.Streams.Out, shown, views.Summary)
 	}
 	if c.command == runlog.CommandDestroy && !plancheck.Count(p.views).Any() {
 		warnDeployedElsewhere(ctx, c.backend, c.stacks)
@@ -292,7 +297,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	_, done, question := c.words()
 	counts := planview.CountRows(p.views)
 	if c.flags.JSON {
-		c.Streams.Plan(c.Streams.Err, p.views, views.Summary)
+		c.Streams.Plan(c.Streams.Err, c.toShow(p.views), views.Summary)
 	}
 	c.Streams.Allowed(c.allowed(p.views))
 	unallowed := c.unallowed(p.views)
@@ -328,7 +333,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 		list := diag.Diagnostics{d}
 		c.Streams.Diagnostics(list)
 		doc := views.ResultDocument{
-			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: p.views, Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role,
+			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: c.toShow(p.views), Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role,
 			Allowed: c.allowed(p.views), Simulated: c.Streams.Simulated,
 		}
 		if err := views.WriteJSON(c.Streams.Out, doc); err != nil {
@@ -368,7 +373,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	c.Streams.Working("Planning " + subject(c.stacks))
 	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, run.Submission{
 		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.Getenv), Transient: !c.saved,
-		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch", Consented: c.consented,
+		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch", Hotswap: c.flags.keepsStateful == "--hotswap", Consented: c.consented,
 	})
 	if err != nil {
 		return planned{}, err

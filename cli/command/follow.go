@@ -46,7 +46,7 @@ func (c *change) follow(ctx context.Context, command *resume.Command, runID stri
 		}
 	}
 	err := end.progress.report(context.WithoutCancel(ctx), end.root, end.outcomes, c.flags.JSON, c.waited)
-	for _, problem := range []error{writeOutputs(end.outcomes, c.flags.cdkCompat.OutputsFile), problem, events.close()} {
+	for _, problem := range []error{writeOutputs(c.Streams, end.outcomes, c.flags.cdkCompat.OutputsFile), problem, events.close()} {
 		if problem != nil {
 			c.Streams.Diagnostics(diag.From(problem))
 			err = exitError{ExitFailed}

@@ -2,13 +2,17 @@ package command
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // cdkFlags are the flags of the CDK CLI that Slipway also supports.
@@ -65,8 +69,8 @@ func (h *cdkFlags) check(streams *views.Streams) error {
 
 // writeOutputs writes the --outputs-file, which has the outputs of each deployed stack under the stack's name. Stacks that share a name
 // are listed as "account/region/name". If those stacks are all in one account, the last stack's outputs also appear under the plain name,
-// as in earlier releases.
-func writeOutputs(outcomes []views.Outcome, path string) error {
+// as in earlier releases. An output with a secret is left out, because a script would take its mask for the value.
+func writeOutputs(streams *views.Streams, outcomes []views.Outcome, path string) error {
 	if path == "" {
 		return nil
 	}
@@ -77,9 +81,17 @@ func writeOutputs(outcomes []views.Outcome, path string) error {
 		if o.Outputs == nil {
 			continue
 		}
-		all[names.Key(stack)] = o.Outputs
+
+		outputs := maps.Clone(o.Outputs)
+		for _, name := range slices.Sorted(maps.Keys(outputs)) {
+			if slices.ContainsFunc(jsonvalue.Texts(outputs[name]), state.HidesSecret) {
+				delete(outputs, name)
+				streams.Diagnostics(secretOutputLeftOut(name).InStack(stack.Name))
+			}
+		}
+		all[names.Key(stack)] = outputs
 		if !addrs.Of(names.Named(stack.Name)...).SeveralAccounts() {
-			all[stack.Name] = o.Outputs
+			all[stack.Name] = outputs
 		}
 	}
 	if err := saveJSON(path, all); err != nil {

@@ -60,6 +60,14 @@ func envPrefix(stack string) string {
 
 func beginsWithDigit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
 
+// secretOutputLeftOut returns the warning for an output that a file lacks because the state has only its mask.
+func secretOutputLeftOut(name string) diag.Diagnostics {
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Code: "output_secret", Summary: "output " + name + " is left out", Detail: "it contains a secret, which the state does not store",
+		Next: "Output the name or ARN of the secret instead, and let your code read the value.",
+	}}
+}
+
 // envValue quotes the value of an output. A value that is not a string is written as JSON.
 func envValue(name string, v any) (quoted string, written bool, warning diag.Diagnostics) {
 	text, ok := v.(string)
@@ -68,10 +76,7 @@ func envValue(name string, v any) (quoted string, written bool, warning diag.Dia
 		text = string(encoded)
 	}
 	if state.HidesSecret(text) {
-		return "", false, diag.Diagnostics{{
-			Severity: diag.Warning, Code: "output_secret", Summary: "output " + name + " is left out", Detail: "it contains a secret, which the state does not store",
-			Next: "Output the name or ARN of the secret instead, and let your code read the value.",
-		}}
+		return "", false, secretOutputLeftOut(name)
 	}
 	next := diag.Say(diag.Slipway("outputs").Flags("--json"), " prints the exact value.")
 	quoted, fidelity := quoteForEnv(text)

@@ -3,7 +3,6 @@ package command
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -137,12 +136,9 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 			return err
 		}
 		decision.Digest = asked.Digest
-		shown := asked.Warnings
 		if asked, err = queries.Review(ctx, h.RunID, caller(b.Getenv), decision); err != nil {
 			return err
 		}
-		_, stale := asked.SplitWarnings() // A state may have changed while the approver was reading.
-		b.Streams.Diagnostics(slices.DeleteFunc(stale, func(d diag.Diagnostic) bool { return slices.ContainsFunc(shown, d.Equal) }))
 	}
 	doc := views.NewReviewDocument(h, asked)
 	b.Streams.ReviewOutcome(doc)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/planfile"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
 func newShow(inv *invocation) *cobra.Command {
@@ -32,6 +33,7 @@ func runShow(ctx context.Context, inv *invocation, args []string) error {
 	if err != nil {
 		return err
 	}
+	file.Plan = plan.WithoutSecrets(file.Plan)
 	if inv.json {
 		return views.WriteJSON(inv.Streams.Out, file)
 	}

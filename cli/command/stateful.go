@@ -22,7 +22,8 @@ func (c *change) statefulAtRisk(list []plan.StackView) []string {
 		// The engine replaces a stateful resource in that case only if ForceStatefulRecreation is set, so only then is every update a risk.
 		mayBeReplaced := d.Action == diff.ActionUpdate && c.options.ForceStatefulRecreation
 		replacesCluster := resourcetype.Of(d.Type).ManagesStore && len(d.Losses()) > 0
-		return d.Stateful || replacesCluster || len(d.Switches) > 0 || planrisk.DeleteRisk(d) != "" || planrisk.LosesAddress(d) || mayBeReplaced
+		hasCost := planrisk.DeleteRisk(d) != "" || planrisk.SuccessorRisk(d) != ""
+		return d.Stateful || replacesCluster || len(d.Switches) > 0 || hasCost || planrisk.LosesAddress(d) || mayBeReplaced
 	})
 }
 
@@ -31,7 +32,7 @@ func (c *change) statefulAtRisk(list []plan.StackView) []string {
 // --require-approval skips this prompt.
 func (c *change) approveStateful(ctx context.Context, p planned, atRisk []string) error {
 	if c.flags.JSON || c.Streams.Quiet && c.flags.Yes { // With these flags the plan has not been printed yet, so print it now.
-		c.Streams.Plan(c.Streams.Err, p.views, views.Summary)
+		c.Streams.Plan(c.Streams.Err, c.toShow(p.views), views.Summary)
 	}
 	if refusal := planrisk.Refusal(planrisk.Unconsented(p.views)); refusal != nil && !c.Streams.InTerminal {
 		return refusal

@@ -152,6 +152,10 @@ func byRisk(p spec.Plan, shown planview.Shown) stepPlan {
 		for _, r := range view.Others {
 			out.Others = append(out.Others, resourceChange(stack, r))
 		}
+		for _, s := range view.Plan.Settings {
+			value := difference{Path: "Value", Old: s.Old, New: s.New}
+			out.Others = append(out.Others, change{Stack: stack, Name: s.Name, Type: "stack setting", Action: "update", Properties: []difference{value}})
+		}
 		for _, o := range view.Outputs {
 			out.Others = append(out.Others, outputChange(stack, o))
 		}

@@ -85,9 +85,11 @@ func TestComplaintAnOldSecretIsShownInClear(t *testing.T) {
 	out, _ := p.Piped(command.ExitDone, "diff --verbose --app app --parameters Password=new-hunter2")
 	out.Has("1 to update", "***").Lacks("hunter2")
 	p.Write("line.template.json", `{"Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "public"}}}}`)
+	out, _ = p.Piped(command.ExitDone, "diff --json --app app")
+	out.Has("public")
 	for _, line := range []string{"diff --json", "deploy --yes --verbose"} {
 		out, errs := p.Piped(command.ExitDone, line+" --app app")
-		out.Has("public", "***").Lacks("hunter2")
+		out.Has("***").Lacks("hunter2")
 		errs.Lacks("hunter2")
 	}
 }

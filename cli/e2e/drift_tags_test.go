@@ -55,7 +55,7 @@ func TestDriftSkipsIgnoredTags(t *testing.T) {
 	k.expectRun("drift", command.ExitFailed, "Tags.scan:at")
 
 	k.write("App.json", ignoring(`["LastScanned","scan:*"]`, plain))
-	k.expectRun("diff --fail --app @ --tags scan:stack=a", command.ExitDone)
+	k.expectRun("diff --fail --app @ --tags scan:stack=a", command.ExitFailed, "ignored tags of the stack: (none) → LastScanned, scan:*")
 	k.expectRun(deploy+" --dry-run", command.ExitDone)
 	k.expectRun("drift --app @", command.ExitFailed, "Tags.scan:at")
 	k.expectRun(deploy, command.ExitDone)

@@ -233,3 +233,24 @@ func TestTheKeyIsDeletedWithDataThatIsNoLongerRetained(t *testing.T) {
 
 	w.wantLive()
 }
+
+func TestAnEarlierKeyAndANamedAliasAreRetainedWithTheirData(t *testing.T) {
+	const (
+		newer = `"Newer": {"Type": "AWS::KMS::Key"}`
+		alias = `"Alias": {"Type": "AWS::KMS::Alias", "Properties": {"AliasName": "alias/jobs", "TargetKeyId": {"Ref": "Newer"}}}`
+	)
+	w := newGroupWorld(t)
+	for _, key := range []string{arnOfKey, refTo("Alias")} {
+		w.synth("Data", templateWith(unretainedKey, newer, alias, encryptedQueue("Retain", key)))
+		w.expect(0, deployAll)
+	}
+
+	w.expect(0, destroyRetaining+w.app, "names its key by this alias")
+
+	if got := w.liveOf("AWS::KMS::Key"); len(got) != 2 {
+		t.Errorf("the keys are %q, want both", got)
+	}
+	if got := w.liveOf("AWS::KMS::Alias"); len(got) != 1 {
+		t.Errorf("the aliases are %q, want one", got)
+	}
+}

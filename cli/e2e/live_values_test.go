@@ -109,13 +109,13 @@ func TestARollbackRestoresATypedSecretThatAppearsNowhere(t *testing.T) {
 	variables := func(members string) string { return function + `,"Environment":{"Variables":{` + members + `}}` }
 	for _, later := range []bool{false, true} {
 		k := newDeployedProject(t, templateOfIt("AWS::Lambda::Function", variables(`"MODE":"a"`)))
-		k.setByHand(`"Environment":{"Variables":{"MODE":"a","TOKEN":"` + typed + `"}}`)
+		k.setByHand(`"Environment":{"Variables":{"MODE":"a","BY_HAND":"` + typed + `"}}`)
 		deploy := "deploy --yes --json-into " + filepath.Join(k.dir, "events.json") + " --markdown " + filepath.Join(k.dir, "comment.md") +
 			" --app " + appWith(t, "AWS::Lambda::Function", variables(`"MODE":"b"`), failing)
 		if later {
 			deploy += " --no-rollback"
 		}
-		said := k.expectRun(deploy, command.ExitFailed, "Environment.Variables.TOKEN", "Gate")
+		said := k.expectRun(deploy, command.ExitFailed, "Environment.Variables.BY_HAND", "Gate")
 		expectNowhere := func() {
 			_ = filepath.WalkDir(k.dir, func(path string, _ fs.DirEntry, _ error) error {
 				body, _ := os.ReadFile(path)

@@ -30,12 +30,12 @@ const unusedTopic = `, "Unused": {"Type": "AWS::SNS::Topic"}`
 func TestAMovedServiceIsStillRemembered(t *testing.T) {
 	w := newRolloutWorld(t)
 	w.synth("Old", withService("web:1", ""), "New", `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}`+unusedTopic+`}}`)
-	w.expect(0, deployAll)
+	w.expect(0, deployAll+" --no-wait")
 
 	w.synth("Old", oneTopic, "New", withService("web:1", ""))
 	w.moves("Old.Service", "New.Service")
 
-	w.expect(0, deployAll, "1 moved", "does not delete Unused yet")
+	w.expect(0, deployAll+" --no-wait", "1 moved", "does not delete Unused yet")
 	w.expect(0, "state show New", "Unused")
 }
 

@@ -60,12 +60,17 @@ func TestTheOutputOfAnAppWithStages(t *testing.T) {
 }
 
 func stagesAssemblies(t *testing.T) fs.FS {
-	body, err := os.ReadFile(stagesApp)
+	return recordedAssemblies(t, stagesApp, "everyday/stages.ts")
+}
+
+// recordedAssemblies returns the assemblies in a zip file. With SLIPWAY_TEST_UPDATE=1, it first records a missing one from a script.
+func recordedAssemblies(t *testing.T, file, script string) fs.FS {
+	body, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) && golden.Update() {
 		dir := t.TempDir()
-		everydayapps.RunScript(t, "everyday/stages.ts", dir)
+		everydayapps.RunScript(t, script, dir)
 		body = packAssemblies(t, dir)
-		err = os.WriteFile(stagesApp, body, 0o644)
+		err = os.WriteFile(file, body, 0o644)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -84,7 +89,8 @@ func packAssemblies(t *testing.T, dir string) []byte {
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
 	err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+		isHandler := strings.Contains(name, "/after/asset.") || strings.Contains(name, "/before/asset.") // The edits skip their assets.
+		if err != nil || entry.IsDir() || isHandler {
 			return err
 		}
 		text, err := os.ReadFile(filepath.Join(dir, name))

@@ -142,7 +142,7 @@ func TestAdviceToDestroyAStackNamesItsData(t *testing.T) {
 	w.synth("Api", oneTopic, "New", keptBucket)
 	w.expect(1, pruneShop+" -c env=dev", "It has data in Files (AWS::S3::Bucket)")
 	w.expect(0, "diff", "It has data in Files (AWS::S3::Bucket)")
-	w.expect(0, w.advised(0, "diff", "--additional-stack-name")+" --dry-run", "move Old", "to New")
+	w.expect(0, w.advised(0, "diff --group shop", "--additional-stack-name")+" --dry-run", "move Old", "to New")
 	w.moves("Old.Files", "New.Files")
 	w.expect(0, "deploy --all --yes", "1 moved")
 	w.expect(0, "diff", "It has no stateful resource", "!--additional-stack-name")

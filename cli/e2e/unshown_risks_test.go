@@ -70,11 +70,6 @@ func TestARunRefusesARiskThatItsPlanLacked(t *testing.T) {
 
 			// With --yes, only the stack's own run makes the check.
 			w.putValue(e.from)
-			if e.typeName == anotherTable.typeName && e.to == anotherTable.to { // That is a loss, so a warning is not enough.
-				w.changingValue(e.to).expect(1, deployAll+" --tags a=b", "--allow-change stateful=Tables/Table")
-				w.wantProperty(e.typeName, ":"+e.from)
-				return
-			}
 			w.changingValue(e.to).expect(0, deployAll+" --tags a=b", unshownRisk)
 			w.wantProperty(e.typeName, ":"+e.to)
 		})

@@ -142,9 +142,9 @@ func TestTheWayOutOfARenamedStackWithANewGrant(t *testing.T) {
 			"Worker/Role/DefaultPolicy", policyOfRole(role, action)))
 	}
 	synth("App", "dynamodb:GetItem")
-	w.expect(0, deployAll)
+	w.expect(0, deployShop)
 	synth("Shop", "dynamodb:*")
-	w.getOut(w.user(deployKeepingData), "--additional-stack-name App")
+	w.getOut(w.user(deployKeepingData+" --group shop"), "--additional-stack-name App")
 }
 
 func TestTheAdviceMovesAVPCToAnotherStack(t *testing.T) {

@@ -42,7 +42,8 @@ func TestALargerDiskReplacesAnInstance(t *testing.T) {
 
 	w.synth("Web", instance(`"VolumeSize": 200, "DeleteOnTermination": false`))
 	w.expect(1, "deploy --require-approval stateful", "may replace")
-	w.expect(0, "deploy --yes")
+	w.expect(1, "deploy --yes", "--allow-change stateful=Web/Box")
+	w.expect(0, "deploy --yes --allow-change stateful=Web/Box")
 	if w.deployed("Box").PhysicalID == first {
 		t.Error("the instance was not replaced")
 	}

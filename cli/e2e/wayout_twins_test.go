@@ -99,11 +99,10 @@ func TestAnAddressPlacesAnEnvironmentAgnosticStack(t *testing.T) {
 // The stack that has left the app has the name that is the construct ID of its successor.
 func TestTheAdviceForAStackThatHasLeftSparesItsSuccessor(t *testing.T) {
 	w := newGroupWorld(t)
-	w.synth("Api", oneQueue, "Shop", oneQueue)
+	w.synth("Api", oneQueue, "Shop", oneTopic)
 	w.expect(0, deployAll)
 	w.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Api"}, testfiles.Stack{ID: "Shop", Name: "Store"}))
 	u := w.user(deployAll)
-	u.Stores = nil // The user wants the old queue deleted.
 	text := u.Deploy().Text
 	_, last, _ := strings.Cut(text, "If you no longer need it")
 	w.follow(u, advice.Outcome{Code: command.ExitFailed, Text: last}, "slipway destroy")

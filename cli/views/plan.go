@@ -123,12 +123,15 @@ func (p planPrinter) stack(s planview.Stack) {
 	if !p.verbose {
 		s.Others = planview.FoldShared(s.Others)
 	}
+	for _, setting := range v.Settings {
+		p.line("  " + p.yellow("~  update   ") + Clean(setting.Name+" of the stack: "+setting.Old+" → "+setting.New))
+	}
 	p.resources(s.Destructive)
 	p.resources(s.Others)
 	p.outputs(s)
 	p.replay(v)
 	p.access(s.Access)
-	if len(s.Destructive)+len(s.Access)+len(s.Others)+len(s.Outputs)+len(s.Generated)+len(v.Replay) == 0 {
+	if len(s.Destructive)+len(s.Access)+len(s.Others)+len(s.Outputs)+len(s.Generated)+len(v.Replay)+len(v.Settings) == 0 {
 		p.line("  no changes (" + texts.Plural(v.Unchanged, "resource") + " unchanged)")
 	}
 	p.line("")

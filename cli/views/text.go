@@ -128,8 +128,12 @@ func CountsLine(c runlog.Counts) string {
 	add(c.Failed, "failed")
 	add(c.Skipped, "skipped")
 	add(c.Drifted, "drifted")
-	if len(parts) == 0 && c.Outputs > 0 {
+	changesNoResource := len(parts) == 0
+	if changesNoResource && c.Outputs > 0 {
 		parts = append(parts, texts.Plural(c.Outputs, "output")+" changed")
+	}
+	if changesNoResource && c.Settings > 0 {
+		parts = append(parts, texts.Plural(c.Settings, "stack setting")+" changed")
 	}
 	if len(parts) == 0 {
 		parts = append(parts, "no changes")
@@ -151,6 +155,7 @@ func addCounts(a, b runlog.Counts) runlog.Counts {
 	a.Retained += b.Retained
 	a.Drifted += b.Drifted
 	a.Moved += b.Moved
+	a.Settings += b.Settings
 	a.MovedOut += b.MovedOut
 	a.Outputs += b.Outputs
 	return a

@@ -18,9 +18,9 @@ const (
 	LossAbandoned LossKind = "abandoned"
 	// LossOverwritten is a create or an update that deletes or overwrites existing data.
 	LossOverwritten LossKind = "overwritten"
-	// LossSwitched is a resource that comes to use another stateful resource.
+	// LossSwitched is a resource that comes to use a new, empty store, or leaves one that is removed or replaced.
 	LossSwitched LossKind = "switched"
-	// LossSuccessor is a new, empty resource that seems to take the place of one in a stack that has left the app.
+	// LossSuccessor is a new, empty resource that seems to take the place of one in a stack of its group that has left the app.
 	LossSuccessor LossKind = "successor"
 	// LossOutside is a resource of a preview that deletes data outside the preview.
 	LossOutside LossKind = "outside"
@@ -51,6 +51,9 @@ type Loss struct {
 	Advised diag.Advised `json:"advised,omitempty"`
 	// AllowChange is the value of --allow-change that covers the loss. It is empty if only --force-stateful-recreation does.
 	AllowChange string `json:"allowChange,omitempty"`
+	// Possible is true if the loss depends on a value that only the run learns. Without consent, the run stops before the write that would
+	// cause it.
+	Possible bool `json:"possible,omitempty"`
 	// Allowed is true if the request of the plan has consent for the loss.
 	Allowed bool `json:"allowed,omitempty"`
 }
@@ -61,6 +64,12 @@ type Store struct {
 	LogicalID     string `json:"logicalId"`
 	Type          string `json:"type"`
 	ConstructPath string `json:"constructPath,omitempty"`
+}
+
+// NewStore is a store that a deploy creates without data. Without a logical ID, it stands for all stores of a stack and its nested stacks.
+type NewStore struct {
+	Stack     addrs.StackRef `json:"stack"`
+	LogicalID string         `json:"logicalId,omitempty"`
 }
 
 // Consent is the agreement to one Loss. Its IDs are those of the loss. The plans of release 0.11.0 and earlier have no physical IDs, so

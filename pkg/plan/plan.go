@@ -140,6 +140,8 @@ type StackView struct {
 	Command string              `json:"command"`
 	Changes []diff.Change       `json:"changes"`
 	Outputs []diff.OutputChange `json:"outputs,omitempty"`
+	// Settings are the changed settings of the stack itself, such as its termination protection.
+	Settings []SettingChange `json:"settings,omitempty"`
 	// Broadened lists the IAM and security group changes that may allow more than before.
 	Broadened []diff.Broadening `json:"broadened,omitempty"`
 	// Access says who gains and who loses which actions on what. It is not set for a destroy.
@@ -173,6 +175,14 @@ type StackView struct {
 	StateETag string `json:"-"`
 	// SecurityGroups has the names of the stack's security groups whose IDs are among the changed values, by ID. It is only for display.
 	SecurityGroups map[string]string `json:"securityGroups,omitempty"`
+}
+
+// SettingChange is the change of a setting that belongs to a deployed stack, and to none of its resources.
+type SettingChange struct {
+	// Name is such as "termination protection". Old and New are the values as people read them.
+	Name string `json:"name"`
+	Old  string `json:"old"`
+	New  string `json:"new"`
 }
 
 // NestedView identifies the parent of a nested stack in a plan that is shown to users. The nested stack's name (StackView.Stack) has the

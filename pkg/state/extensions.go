@@ -35,6 +35,8 @@ type ResourceExtensions struct {
 	SentSecrets Field[map[string]string] `key:"slipwaySent"`
 	// Revision counts the updates of a resource whose value has versions in AWS.
 	Revision Field[int] `key:"slipwayRevision"`
+	// EarlierKeys has the KMS keys that a stateful resource or an alias has named before its updates. Existing data may still need them.
+	EarlierKeys Field[[]string] `key:"slipwayEarlierKeys"`
 	// Unfinished marks a resource whose create or update has ended before it was stable.
 	Unfinished Field[Unfinished] `key:"slipwayUnfinished"`
 	// UpdatePolicy is the resolved UpdatePolicy of a group's last update.

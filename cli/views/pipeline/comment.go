@@ -3,7 +3,6 @@ package pipeline
 import (
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 )
 
@@ -41,14 +40,6 @@ func (r *Report) previewLine() string {
 		return "<p>Preview " + code(r.Preview) + "</p>\n\n"
 	}
 	return "<p>Preview " + code(r.Preview) + " expires on " + r.Expires.UTC().Format("2006-01-02 at 15:04") + " UTC.</p>\n\n"
-}
-
-// secretName matches text that suggests a secret, such as "password" or a URL with credentials. It catches secrets that an app has put into
-// its template as plain text. The plan already redacts the secrets that Slipway knows about.
-var secretName = lazy.Regexp(`(?i)passw|secret|token|credential|(private|api|access).?key|://[^/@\s]+:[^/@\s]+@`)
-
-func looksSecret(path, text string) bool {
-	return secretName().MatchString(path) || secretName().MatchString(text)
 }
 
 // valuesCell shows each changed property on one line.

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -84,13 +85,16 @@ func (r *Report) markdown(room int, as style) string {
 		}
 	}
 	var destructive, others []string
-	options := planview.Options{NewProperties: as.values, NoValues: as.hidesValues(), Hide: looksSecret, Names: constructs}
-	for _, view := range planview.Of(r.Plans, options) {
+	options := planview.Options{NewProperties: as.values, NoValues: as.hidesValues(), Hide: resourcetype.SuggestsSecret, Names: constructs}
+	for _, view := range planview.Of(plan.WithoutSecrets(r.Plans), options) {
 		stack := stackCell(plan.StackOf(view.Plan))
 		if view.Plan.Pruned {
 			stack += " (pruned)"
 		}
 		destructive = append(destructive, changeRows(stack, view.Destructive, as)...)
+		for _, setting := range view.Plan.Settings {
+			others = append(others, row("update", stack, code(setting.Name), "stack setting", code(setting.Old+" → "+setting.New)))
+		}
 		others = append(others, changeRows(stack, view.Others, as)...)
 		for _, a := range view.Access {
 			allowed = append(allowed, row(stack, code(a.Who...), a.Verb(), code(a.Actions...), code(a.On...), code(a.If, a.Note)))

@@ -14,7 +14,9 @@ type object = map[string]any
 
 // exemptTypes are the stateful types that may go without consent. Logs are an exception, a parameter that nobody has
 // overwritten has only the template's value, each resource of a nested stack counts for itself, and a cluster has its instances' data.
-var exemptTypes = []string{"AWS::Logs::LogGroup", "AWS::Logs::LogStream", "AWS::SSM::Parameter", "AWS::CloudFormation::Stack", "AWS::DocDB::DBInstance"}
+// A distribution has no data.
+var exemptTypes = []string{"AWS::Logs::LogGroup", "AWS::Logs::LogStream", "AWS::SSM::Parameter", "AWS::CloudFormation::Stack", "AWS::DocDB::DBInstance",
+	"AWS::CloudFront::Distribution"}
 
 // deletedOnlyIfEmpty are the types whose delete is known to fail while they have contents.
 var deletedOnlyIfEmpty = []string{"AWS::S3::Bucket", "AWS::ECR::Repository"}

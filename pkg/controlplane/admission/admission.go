@@ -194,8 +194,9 @@ func (a *uploadAdmission) submission(ctx context.Context) (request.Request, erro
 	}
 	sub := run.Submission{
 		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters, Commit: s.Commit,
-		ShowPlan: s.ShowPlan, Unreviewed: s.Unreviewed, SourceURL: s.SourceURL, Watch: s.Watch, Consented: s.Consented,
-		Subject: s.Subject, Message: s.Message,
+		ShowPlan: s.ShowPlan, Unreviewed: s.Unreviewed, SourceURL: s.SourceURL, Watch: s.Watch, Hotswap: s.Hotswap,
+		Consented: s.Consented,
+		Subject:   s.Subject, Message: s.Message,
 	}
 	a.startAudit(s.Caller, sub)
 	if s.Detach {

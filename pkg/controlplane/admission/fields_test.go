@@ -56,6 +56,7 @@ var harmlessFields = map[string]string{
 		admission.Options: version`,
 	"a rule that allows a deploy also allows its plan": `admission.Submission: showPlan`,
 	"it only decides whether a failure is announced":   `admission.Submission: detach watch`,
+	"it only skips a wait, as --no-wait does":          `admission.Submission: hotswap`,
 	"it is ignored unless a rule allows the deploy":    `admission.Submission: findAssets`,
 	"it is only recorded, as something that the caller claims": `admission.Submission: caller commit subject message sourceUrl
 		admission.Options: commit message

@@ -106,6 +106,8 @@ type Submission struct {
 	Detach bool `json:"detach,omitempty"`
 	// Watch is true for a run of `slipway watch`, whose failure is not announced.
 	Watch bool `json:"watch,omitempty"`
+	// Hotswap is that of run.Submission.
+	Hotswap bool `json:"hotswap,omitempty"`
 	// FindAssets asks the plan of a deploy to report the assets that need no upload.
 	FindAssets bool `json:"findAssets,omitempty"`
 	// Decision is the reviewer's approval or rejection, if Command is tasks.Approve.

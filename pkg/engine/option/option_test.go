@@ -60,7 +60,7 @@ func TestARequestNeedsTheGuardsOfTheOptionsThatItUses(t *testing.T) {
 func TestTheOptionsOfAStep(t *testing.T) {
 	all := `allowChange allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group
 		importExistingResources moves noCfnFallback noPreviousParameters noRollback onDrift policies prune recreate recreateVia relaxVpcRoutes
-		removeProtection replace requireApproval skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
+		removeProtection replace requireApproval resendReferences skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
 	oneTime := `allowChange forceStatefulRecreation group importExistingResources moves noPreviousParameters noRollback onDrift prune recreate recreateVia
 		removeProtection replace requireApproval skipFinalSnapshot waitForLock`
 	if got := StepNames(); !slices.Equal(got, strings.Fields(all)) {

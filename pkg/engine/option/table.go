@@ -93,6 +93,10 @@ var Table = []Option{
 		Flags: []Flag{{Name: "disable-validation", Commands: planning, Usage: "treat schema validation errors as warnings, and don't look for taken names"}},
 	},
 	{
+		Key: "resendReferences", ChangesPlan: true, Step: "resendReferences", Harmless: asTemplate,
+		Flags: []Flag{{Name: "resend-references", Commands: planning, Usage: "update the resources whose SSM references still name a resource that is to be deleted"}},
+	},
+	{
 		Key: "relaxVpcRoutes", ChangesPlan: true, Step: "relaxVpcRoutes", Harmless: asTemplate,
 		Flags: []Flag{{Name: "relax-vpc-routes", Commands: planning, Usage: "create functions and roles without waiting for VPC routes that only DependsOn names"}},
 	},

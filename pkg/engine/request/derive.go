@@ -24,6 +24,7 @@ func (r Request) ForStack(runID, root string, s Stack) Request {
 	r.Links = nil
 	r.Moves = Moves{}
 	r.Skipped = nil
+	r.CreatedBefore = nil
 	r.After = ""
 	r.Audit = nil
 	return r

@@ -42,6 +42,8 @@ type Options struct {
 	// DisableValidation leaves the validation of property values to AWS. A value that violates an enumeration, pattern or range of its
 	// schema is only a warning, and custom names are not looked up.
 	DisableValidation bool `json:"disableValidation,omitempty"`
+	// ResendReferences updates the resources whose dynamic references still name a resource that the deploy would delete.
+	ResendReferences bool `json:"resendReferences,omitempty"`
 	// RelaxVPCRoutes drops the DependsOn edges from functions and roles to routes, which the CDK adds as a precaution.
 	RelaxVPCRoutes bool `json:"relaxVpcRoutes,omitempty"`
 	// RemoveProtection lets a destroy ignore a stack's termination protection.

@@ -99,13 +99,16 @@ type Submitted struct {
 	Links []assembly.Link `json:"links,omitempty"`
 	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
 	NewerCDK string `json:"newerCdk,omitempty"`
-	// Watch is that of run.Submission.
-	Watch bool `json:"watch,omitempty"`
+	// Watch and Hotswap are those of run.Submission.
+	Watch   bool `json:"watch,omitempty"`
+	Hotswap bool `json:"hotswap,omitempty"`
 	// ReadOnly and Reverts are those of run.Submission.
 	ReadOnly bool     `json:"readOnly,omitempty"`
 	Reverts  []string `json:"reverts,omitempty"`
 	// Consented is that of run.Submission.
 	Consented []plan.Consent `json:"consented,omitempty"`
+	// CreatedBefore is that of run.Submission.
+	CreatedBefore []plan.NewStore `json:"createdBefore,omitempty"`
 }
 
 // OfRollout is what a rollout says about its deployment, besides the audit record.
@@ -168,6 +171,8 @@ type Planned struct {
 	// Accepted has the losses for which the plan of the deployment has found consent, and the stateful resources that it has found to be
 	// expendable. A stack's own run does not judge them again.
 	Accepted []plan.Consent `json:"accepted,omitempty"`
+	// Created has the stores that the deployment creates, with those of CreatedBefore. Only a stack that may still find a switch gets it.
+	Created []plan.NewStore `json:"created,omitempty"`
 }
 
 // Approval is the approval that an admission rule demands for a stack.

@@ -101,6 +101,7 @@ func TestTheRoutesOfALaterStackAreServedByASecondDeploy(t *testing.T) {
 				appStack{name: "App", template: one("Get", restMethod(importOf("out"), uri))},
 			)
 		}
+		deploy(deployment, "a") // The first deployment lacks the route.
 		w.succeeded(deploy(deployment, "a"))
 
 		h := deploy("Snapshot", "b")
@@ -130,6 +131,7 @@ func TestRoutesAreNotServedWhileTheStackOfTheirDeploymentIsNotSelected(t *testin
 		"the route is restored":         {app("a")},
 	} {
 		w := newWorld(t, name)
+		w.deployAll(api("Snapshot"), app("a")) // The first deployment lacks the route.
 		w.succeeded(w.deployAll(api("Snapshot"), app("a")))
 		w.succeeded(w.deployAll(app("a")))
 		first := snapshotOf(w, "Api")
@@ -155,8 +157,48 @@ func TestAStageWithAutoDeployServesTheRoutesOfAnotherStack(t *testing.T) {
 			properties := object{"ApiId": importOf("out"), "IntegrationType": "HTTP_PROXY", "IntegrationUri": uri}
 			return appStack{name: "App", template: one("Target", typed("ApiGatewayV2::Integration", properties))}
 		}
-		w.succeeded(w.deployAll(appStack{name: "Api", template: publishing(webSocketAPI("a", autoDeploy), ref("Api"))}, app("a")))
+		api := appStack{name: "Api", template: publishing(webSocketAPI("a", autoDeploy), ref("Api"))}
+		same(w, "the result of the first deploy", want, w.deployAll(api, app("a")).Result)
+		w.succeeded(w.deployAll(api, app("a")))
 
 		same(w, "the result", want, w.deployAll(app("b")).Result)
 	}
+}
+
+// splitAPI returns a stack with an API and its deployment, and a later one with a route.
+func splitAPI() []appStack {
+	return []appStack{
+		{name: "Api", template: publishing(restAPI("Snapshot", nil), ref("Api"))},
+		{name: "App", template: one("Get", restMethod(importOf("out"), "a"))},
+	}
+}
+
+func TestTheFirstDeployOfASplitAPIIsPartial(t *testing.T) {
+	w := newWorld(t)
+
+	same(w, "the result", runlog.ResultPartial, w.deployAll(splitAPI()...).Result)
+	outdated := snapshotOf(w, "Api")
+
+	w.succeeded(w.deployAll(splitAPI()...))
+	same(w, "the deployment is replaced", true, snapshotOf(w, "Api") != outdated)
+}
+
+func TestADestroyIsPartialWhileAStageServesItsRoutes(t *testing.T) {
+	for want, stacks := range map[runlog.Result][]string{runlog.ResultPartial: {"App"}, runlog.ResultSucceeded: {"Api", "App"}} {
+		w := newWorld(t)
+		w.deployAll(splitAPI()...)
+		w.succeeded(w.deployAll(splitAPI()...))
+
+		same(w, "the result", want, w.destroyStacks(stacks...).Result)
+	}
+}
+
+func TestAChangedRouteOfAnotherToolsAPIIsPartial(t *testing.T) {
+	w := newWorld(t)
+	route := func(uri string) appStack {
+		return appStack{name: "App", template: one("Get", restMethod("foreign", uri))}
+	}
+	w.succeeded(w.deployAll(route("a")))
+
+	same(w, "the result", runlog.ResultPartial, w.deployAll(route("b")).Result)
 }

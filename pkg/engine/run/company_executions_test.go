@@ -117,11 +117,14 @@ func TestTheExecutionsTellWhatWasDeployedAndWhyItFailed(t *testing.T) {
 		},
 		"a plan that is stale": {
 			func(c *company) {
-				id := waitingDeploy(c)
-				c.succeeds(c.requestDeploy(admin, "web", two("other")))
+				template := one("A", showing(ref("Name")))
+				template["Parameters"] = object{"Name": object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "name"}}
+				c.ssm["name"] = "reviewed"
+				id := c.waiting(c.requestDeploy(ann, "web", template)).RunID
+				c.ssm["name"] = "changed"
 				must(c.review(olivia, id, approval.Approve))(c)
 			},
-			[]string{"web FAILED refused: stack web, stale_plan", "web SUCCEEDED"}, nil,
+			[]string{"web FAILED refused: stack web, stale_plan"}, nil,
 		},
 		"a cancellation before the deploy": {
 			func(c *company) {

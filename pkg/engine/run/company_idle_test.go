@@ -110,12 +110,12 @@ func TestOnlyADeployThatChangesNothingSkipsItsApproval(t *testing.T) {
 		"the description":  {func(_ *company, a *guardedApp) { a.template["Description"] = "new" }, "its template"},
 		"a parameter":      {func(_ *company, a *guardedApp) { a.parameters["Unused"] = "some" }, "its parameters"},
 		"a secret":         {func(_ *company, a *guardedApp) { a.parameters["Secret"] = "the second secret" }, "its parameters"},
-		"the protection":   {func(_ *company, a *guardedApp) { a.protected = true }, "termination protection"},
-		"the group":        {func(_ *company, a *guardedApp) { a.options.Group = stackgroup.Spec{Name: "shop"} }, "its group"},
+		"the protection":   {func(_ *company, a *guardedApp) { a.protected = true }, ""},
+		"the group":        {func(_ *company, a *guardedApp) { a.options.Group = stackgroup.Spec{Name: "shop"} }, ""},
 		"the app":          {func(_ *company, a *guardedApp) { a.others = []string{"api"} }, "its app"},
 		"the ignored tags": {func(_ *company, a *guardedApp) {
 			a.template["Metadata"] = object{"slipway:ignoreTags": []any{"LastScanned"}}
-		}, "ignored tags"},
+		}, ""},
 		"the role": {func(c *company, _ *guardedApp) {
 			c.setPolicy(guardedBy(byOps + `, "roles": ["arn:aws:iam::` + account + `:role/other"]`))
 		}, "its role"},

@@ -276,7 +276,7 @@ func (c *company) staleWarnings(runID, verdict string) string {
 	return strings.Join(summaries, "; ")
 }
 
-func TestAnApproverIsWarnedOfAStateThatHasChangedSinceThePlan(t *testing.T) {
+func TestARunCantBeApprovedIfAStateHasChangedSinceItsPlan(t *testing.T) {
 	inCompany(t, 1000, guardedBy(byOps), func(c *company) {
 		c.succeeds(c.merge(admin, "old", request.Options{}, "web", "db"))
 		runs := []string{
@@ -289,10 +289,10 @@ func TestAnApproverIsWarnedOfAStateThatHasChangedSinceThePlan(t *testing.T) {
 		}
 		c.succeeds(c.requestDeploy(admin, "web", two("hotfix")))
 		for _, id := range runs {
-			for _, verdict := range []string{"", approval.Approve} {
-				equal(c, "the state of stack web has changed since this plan", c.staleWarnings(id, verdict), "the warnings: %v")
-			}
-			equal(c, 1, len(c.fails(id, "stale").Audit.Reviews), "reviews of the refused run: %v")
+			equal(c, "the state of stack web has changed since this plan", c.staleWarnings(id, ""), "the warnings: %v")
+			c.refusesReview(olivia, id, approval.Approve, "its plan is stale")
+			must(c.review(olivia, id, approval.Reject))(c)
+			equal(c, 1, len(c.fails(id, "rejected").Audit.Reviews), "reviews of the rejected run: %v")
 		}
 		again := c.waitingMerge("new", "web")
 		c.deploysOnApproval(again, "new")

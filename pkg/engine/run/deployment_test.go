@@ -76,6 +76,7 @@ func (w *world) submitApp(a app) *machine {
 			}
 		}
 	}
+	req.Hotswap = w.hotswap
 	if a.change != nil {
 		a.change(&req)
 	}

@@ -126,7 +126,7 @@ func (e *Engine) warnOfChangedStates(ctx context.Context, stacks []request.Stack
 		if changed[i] {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: codes.StalePlan, Summary: "the state of stack " + s.ID() + " has changed since this plan",
-				Detail: "the run will be refused as stale, even if it is approved",
+				Detail: "the run can no longer be approved",
 				Next:   "Ask the requester to run the command again, and review the new plan.",
 			})
 		}

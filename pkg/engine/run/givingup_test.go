@@ -55,7 +55,7 @@ func TestARunWaitsForAServiceThatDropsAnImport(t *testing.T) {
 	importing := one("Service", typed("ECS::Service", object{"TaskDefinition": importOf("the-id")}))
 	plain := one("Service", typed("ECS::Service", object{"TaskDefinition": "own"}))
 	deployed := func(t *testing.T, consumer object) (*world, *fullWaits) {
-		w := newWorld(t)
+		w := newHotswapWorld(t)
 		w.succeeded(w.deployStack("Producer", producer(true)))
 		w.succeeded(w.deployStack("App", consumer))
 		return w, recordFullWaits(w)

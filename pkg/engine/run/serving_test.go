@@ -54,7 +54,7 @@ func TestADeployWaitsForWhatStillUsesAResourceThatItDeletes(t *testing.T) {
 		"Service": {service("1", "One", nil), service("1", "Two", nil)},
 		"Site":    {site("One"), site("Two")},
 	} {
-		w := newWorld(t, user)
+		w := newHotswapWorld(t, user)
 		modes := waitModes(w)
 		w.succeeded(w.deploy(pair[0]))
 		same(w, "the wait for the create", provider.WaitDefault, modes["create "+user])
@@ -87,7 +87,7 @@ func TestAFailedDeploymentOfAServiceIsRolledBackAndDeletesNothingOld(t *testing.
 }
 
 func TestAnOldTaskDefinitionAloneIsLeftToTheNextDeploy(t *testing.T) {
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	w.succeeded(w.deploy(service("1", "One", nil)))
 	modes := waitModes(w)
 	w.succeeded(w.deploy(service("2", "One", nil)), calls("create Task", "update Service"), awaits(1), silent("Task"))
@@ -154,7 +154,7 @@ func TestAResourceThatCanFailLateIsAwaited(t *testing.T) {
 		"a function in a VPC":        {function(object{"VpcConfig": object{}}), noRollback, provider.WaitFull},
 		"a function outside of VPCs": {function(nil), noRollback, provider.WaitDefault},
 	} {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		modes := waitModes(w)
 		w.succeeded(w.deploy(c.template, c.option))
 		same(w, "the wait", c.want, modes["create Service"])

@@ -134,7 +134,7 @@ func TestADeployWaitsOnlyIfSomethingInItsStackCanTell(t *testing.T) {
 		"a mapping that takes over":   {before: one("Old", polling("old")), after: one("New", polling("new")), want: "create New"},
 		"a mapping under --no-wait":   {before: one("Old", polling("old")), after: one("New", polling("new")), mode: provider.WaitNone, want: "create New"},
 	} {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		waits := recordFullWaits(w)
 		if c.before != nil {
 			w.succeeded(w.deploy(c.before))
@@ -249,7 +249,7 @@ func TestADeployWaitsOnlyIfSomethingInAnotherStackCanTell(t *testing.T) {
 			}
 		}},
 	} {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(c.app(w, "1")...))
 		waits.take()
@@ -274,7 +274,7 @@ func TestAStackThatIsComparedOnlyInItsRunMayHaveAnything(t *testing.T) {
 		},
 		"nothing follows it": {one("Name", topic(object{})), nestedBackend("1"), ""},
 	} {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(withKid(w, c.parent, undecided(c.inner), object{"P": ref("Name")})...))
 		same(w, "the full waits", c.want, waits.take())
@@ -282,7 +282,7 @@ func TestAStackThatIsComparedOnlyInItsRunMayHaveAnything(t *testing.T) {
 }
 
 func TestARollbackWaitsForANestedServiceBeforeItDeletesWhatThatHasUsed(t *testing.T) {
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	waits := recordFullWaits(w)
 	inner := withParameter(one("Service", typed("ECS::Service", object{"TaskDefinition": ref("P")})))
 	w.succeeded(w.deployAll(withKid(w, one("One", topic(object{})), inner, object{"P": ref("One")})...))
@@ -304,7 +304,7 @@ func unstable(want ...string) so {
 }
 
 func TestTheResultNamesTheResourcesThatAreNotStable(t *testing.T) {
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	recordFullWaits(w)
 	w.cloud.script("create Bad", script{fails: refuses(never, provider.KindInvalid, "Invalid", "no")})
 	failing := object{"Bad": dependingOn(topic(object{}), "Service")}
@@ -316,7 +316,7 @@ func TestTheResultNamesTheResourcesThatAreNotStable(t *testing.T) {
 	w.failed(w.deploy(running("2", failing), full), unstable())
 	w.succeeded(w.deploy(running("2", nil), full), unstable())
 
-	w = newWorld(t, "nested")
+	w = newHotswapWorld(t, "nested")
 	recordFullWaits(w)
 	for _, v := range []string{"1", "2", "3"} {
 		w.succeeded(w.deployAll(withKid(w, resources(object{}), nestedBackend(v), nil)...), unstable("App~Kid/Service"))

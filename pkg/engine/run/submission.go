@@ -21,6 +21,9 @@ type Submission struct {
 	Unreviewed bool
 	// Consented has the losses that a person has agreed to, at a terminal, in an approval or by a saved plan. planrisk.ConsentTo returns it.
 	Consented []plan.Consent
+	// CreatedBefore has the stores that an interrupted attempt at this deploy may have created. They still count as new. planrisk.CreatedBefore
+	// returns it. Only a resumed command and a rollout set it.
+	CreatedBefore []plan.NewStore
 	// PreparedMoves becomes request.Moves.Prepared. Only a rollout sets it.
 	PreparedMoves []tasks.Move
 	// SourceURL is the address of the pull request or job that requests the run, where it is known.
@@ -36,6 +39,8 @@ type Submission struct {
 	// Watch is true if `slipway watch` requests the run. The run then treats unfinished resources as --no-wait does, and a control plane
 	// sends no message about its failure.
 	Watch bool
+	// Hotswap is true for a deploy with --hotswap. Like one of `slipway watch`, it does not wait for the tasks of an ECS service.
+	Hotswap bool
 	// Transient is true for a plan run that only the submitting process uses. A mode need not store such a run.
 	Transient bool
 	// ReadOnly is true if the user's command changes nothing. Interrupted runs are then reported instead of recovered.

@@ -44,10 +44,30 @@ func TestADeployThatPostponesTheRemovalOfAccessIsPartial(t *testing.T) {
 			w.partial(w.deployWaiting(provider.WaitNone, next), inStacks(says(keepsAccess+"Grant")), inStacks(advises("App --full-wait`")))
 
 			w.cloud.unstable = true
-			w.partial(w.deployWaiting(provider.WaitDefault, next), calls(), inStacks(says(keepsAccess+"Grant")))
+			w.partial(w.deployWaiting(provider.WaitNone, next), calls(), inStacks(says(keepsAccess+"Grant")))
 
 			w.succeeded(w.deployWaiting(provider.WaitFull, next), inStacks(silent(keepsAccess)))
 			same(w, "the deletes of the permission", 1, len(w.cloud.steps("delete Grant")))
+		}
+	}
+}
+
+func TestADeployThatRemovesAccessWaitsForARememberedServiceUnlessItIsFailing(t *testing.T) {
+	for name, layout := range layouts {
+		for failing, want := range map[bool]runlog.Result{false: runlog.ResultSucceeded, true: runlog.ResultPartial} {
+			w := newWorld(t, name, ", failing: ", failing)
+			waits := recordFullWaits(w)
+			w.succeeded(w.deployWaiting(provider.WaitNone, layout(w, runningImage("1"), permitting("*"))))
+			w.cloud.unstable = true
+			if failing {
+				w.engine.Providers = failingTasks{w.cloud}
+			}
+
+			h := w.deployWaiting(provider.WaitDefault, layout(w, runningImage("1"), nil))
+
+			same(w, "the result", want, h.Result)
+			same(w, "the service is awaited", !failing, slices.Contains(waits.calls, "update Service"))
+			same(w, "the permission is deleted", !failing, len(w.cloud.steps("delete Grant")) == 1)
 		}
 	}
 }
@@ -89,7 +109,7 @@ func TestThePostponedOldResourceOfACustomResourceIsReported(t *testing.T) {
 	version := func(v string) appStack {
 		return filled("App", with(runningImage(v), object{"Seed": customOf("Seed", v)}))
 	}
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	recordFullWaits(w)
 	w.succeeded(w.deployAll(version("1")))
 	w.cloud.script("update Seed", script{id: "another"})
@@ -103,7 +123,7 @@ func TestAVersionWithProvisionedConcurrencyIsWorthAWait(t *testing.T) {
 		version := func(v string) appStack {
 			return filled("App", with(runningImage(v), object{"Version" + v: typed("Lambda::Version", with(object{"FunctionName": "api"}, settings))}))
 		}
-		w := newWorld(t)
+		w := newHotswapWorld(t)
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(version("1")))
 
@@ -116,7 +136,7 @@ func TestAVersionWithProvisionedConcurrencyIsWorthAWait(t *testing.T) {
 func TestAPruneWaitsForARememberedService(t *testing.T) {
 	for _, mode := range []provider.WaitMode{provider.WaitDefault, provider.WaitNone} {
 		for _, nested := range []bool{false, true} {
-			w := newWorld(t, mode, ", nested: ", nested)
+			w := newHotswapWorld(t, mode, ", nested: ", nested)
 			waits := recordFullWaits(w)
 			web := w.placed(nested, nil, runningImage("1"))
 			w.succeeded(w.deployAll(web, appStack{name: "Old", template: resources(unrelated())}))
@@ -131,7 +151,7 @@ func TestAPruneWaitsForARememberedService(t *testing.T) {
 
 // worldWithFailingTasks returns a world in which the deploy of an app has succeeded, and the tasks of its service fail.
 func worldWithFailingTasks(t *testing.T, version func(w *world, image string) appStack) *world {
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	w.engine.Providers = failingTasks{w.cloud}
 	recordFullWaits(w)
 	w.answerLookups()

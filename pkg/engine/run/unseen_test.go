@@ -57,7 +57,7 @@ var layouts = map[string]func(w *world, service, other object) appStack{
 
 func TestADeployWaitsForAServiceBeforeAnyDelete(t *testing.T) {
 	for name, layout := range layouts {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		w.succeeded(w.deployAll(layout(w, runningImage("1"), unrelated())))
 		waits := recordFullWaits(w)
 
@@ -69,7 +69,7 @@ func TestADeployWaitsForAServiceBeforeAnyDelete(t *testing.T) {
 
 func TestEveryDeleteIsPostponedUntilARememberedServiceIsStable(t *testing.T) {
 	for name, layout := range layouts {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(layout(w, runningImage("1"), unrelated())))
 		w.succeeded(w.deployAll(layout(w, runningImage("2"), unrelated())))
@@ -87,7 +87,7 @@ func TestEveryDeleteIsPostponedUntilARememberedServiceIsStable(t *testing.T) {
 
 func TestNoWaitPostponesEveryDelete(t *testing.T) {
 	for name, layout := range layouts {
-		w := newWorld(t, name)
+		w := newHotswapWorld(t, name)
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(layout(w, runningImage("1"), unrelated())))
 
@@ -100,7 +100,7 @@ func TestNoWaitPostponesEveryDelete(t *testing.T) {
 }
 
 func TestOnlyTheCleanupsThatFollowAServiceWaitForIt(t *testing.T) {
-	for first, want := range map[string]string{"App": "update Service", "Other": ""} {
+	for first, want := range map[string]string{"App": "update Service", "Other": "update Service", "neither": ""} {
 		version := func(image string, more object) []appStack {
 			web := appStack{name: "App", template: resources(runningImage(image))}
 			other := appStack{name: "Other", template: resources(with(object{"Stays": topic(object{})}, more))}
@@ -108,10 +108,12 @@ func TestOnlyTheCleanupsThatFollowAServiceWaitForIt(t *testing.T) {
 				other.dependsOn = []string{"App"}
 				return []appStack{web, other}
 			}
-			web.dependsOn = []string{"Other"}
+			if first == "Other" {
+				web.dependsOn = []string{"Other"}
+			}
 			return []appStack{other, web}
 		}
-		w := newWorld(t, first+" is deployed first")
+		w := newHotswapWorld(t, first+" is deployed first")
 		w.succeeded(w.deployAll(version("1", unrelated())...))
 		waits := recordFullWaits(w)
 
@@ -122,7 +124,7 @@ func TestOnlyTheCleanupsThatFollowAServiceWaitForIt(t *testing.T) {
 }
 
 func TestTheSidecarRemembersAServiceUntilADeployHasSeenItStable(t *testing.T) {
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	recordFullWaits(w)
 	remembered := func() int { return len(w.sidecar().Extensions.Unstable.Get()) }
 	version := func(image string, more object) object { return resources(with(runningImage(image), more)) }
@@ -159,7 +161,7 @@ func TestADamagedListOfUnstableResourcesHasEveryService(t *testing.T) {
 
 func TestADeployBesideFailingTasksIsPartial(t *testing.T) {
 	for _, nested := range []bool{false, true} {
-		w := newWorld(t, "nested: ", nested)
+		w := newHotswapWorld(t, "nested: ", nested)
 		w.engine.Providers = failingTasks{w.cloud}
 		recordFullWaits(w)
 		w.succeeded(w.deployAll(w.placed(nested, nil, runningImage("bad"))))
@@ -175,7 +177,7 @@ func TestADeployBesideFailingTasksIsPartial(t *testing.T) {
 
 func TestFullWaitTakesOverTheWaitForARememberedService(t *testing.T) {
 	for _, nested := range []bool{false, true} {
-		w := newWorld(t, "nested: ", nested)
+		w := newHotswapWorld(t, "nested: ", nested)
 		waits := recordFullWaits(w)
 		w.succeeded(w.deployAll(w.placed(nested, unrelated(), runningImage("1"))))
 		w.cloud.unstable = true
@@ -189,7 +191,7 @@ func TestFullWaitTakesOverTheWaitForARememberedService(t *testing.T) {
 
 func TestADeleteThatWaitsForAServiceNeedsConsentOnce(t *testing.T) {
 	jobs := object{"Jobs": queue(object{})}
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	recordFullWaits(w)
 	w.succeeded(w.deployAll(w.placed(false, jobs, runningImage("1"))))
 	w.cloud.unstable = true
@@ -205,7 +207,7 @@ func TestANewImageLeavesTheOldDeploymentOfAnAPIToTheNextDeploy(t *testing.T) {
 	version := func(v string) appStack {
 		return appStack{name: "App", template: restAPI("Snapshot"+v, with(runningImage(v), object{"Get": restMethod(ref("Api"), v)}))}
 	}
-	w := newWorld(t)
+	w := newHotswapWorld(t)
 	waits := recordFullWaits(w)
 	w.succeeded(w.deployAll(version("1")))
 

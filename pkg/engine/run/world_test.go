@@ -51,6 +51,8 @@ type world struct {
 	slow bool
 	// strays: in this test something exists that nothing names, and shall.
 	strays bool
+	// hotswap is request.Submitted.Hotswap for all runs.
+	hotswap bool
 }
 
 // titled says in every failure which case of a test it is about.
@@ -67,6 +69,13 @@ func (t titled) Errorf(format string, args ...any) {
 func (t titled) Fatalf(format string, args ...any) {
 	t.Helper()
 	t.TB.Fatalf("%s: %s", t.title, fmt.Sprintf(format, args...))
+}
+
+// newHotswapWorld is newWorld for a test of what follows if a deploy returns before its service is stable.
+func newHotswapWorld(t testing.TB, title ...any) *world {
+	w := newWorld(t, title...)
+	w.hotswap = true
+	return w
 }
 
 // newWorld makes a world for a test, or for one case of it.
@@ -179,6 +188,7 @@ func (w *world) submit(o order) *machine {
 	if o.template != nil {
 		req.Stacks[0].TemplateKey = w.store(o.template)
 	}
+	req.Hotswap = w.hotswap
 	if o.change != nil {
 		o.change(&req)
 	}

@@ -11,7 +11,7 @@ import (
 
 // Addresses reads the resources of an outermost stack and its nested stacks. entries has their entries by moves.Resource.String.
 func Addresses(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef) (list []moves.Resource, entries map[string]*state.Resource, err error) {
-	stored, err := readResources(ctx, states, ref)
+	stored, err := ReadResources(ctx, states, ref)
 	entries = make(map[string]*state.Resource, len(stored))
 	for _, r := range stored {
 		at := moves.Resource{Stack: ref.Name + r.Nested, LogicalID: r.LogicalID, Type: r.Entry.ResourceType, Path: r.Entry.ConstructPath()}

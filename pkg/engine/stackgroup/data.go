@@ -45,7 +45,7 @@ func Resources(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef
 		}
 		inner := ref
 		inner.Name = state.NestedStackName(ref.Name, id)
-		more, err := readResources(ctx, states, inner)
+		more, err := ReadResources(ctx, states, inner)
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +54,8 @@ func Resources(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef
 	return list, nil
 }
 
-func readResources(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef) ([]Resource, error) {
+// ReadResources reads the state of a stack, and returns its Resources.
+func ReadResources(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef) ([]Resource, error) {
 	files, err := states.Find(ctx, ref)
 	if err != nil {
 		return nil, err
@@ -68,13 +69,17 @@ func readResources(ctx context.Context, states stackstate.Bucket, ref addrs.Stac
 
 // Data describes the stateful resources of a stack, for a message that advises destroying it. The zero value means that they are not known.
 type Data struct {
-	known bool
-	names []string
+	known     bool
+	names     []string
+	resources []Resource
 }
+
+// Resources returns the stateful resources of one stack.
+func (d Data) Resources() []Resource { return d.resources }
 
 // ReadData reads the stateful resources of a stack and its nested stacks. After an error they are not known.
 func ReadData(ctx context.Context, states stackstate.Bucket, ref addrs.StackRef) Data {
-	list, err := readResources(ctx, states, ref)
+	list, err := ReadResources(ctx, states, ref)
 	if err != nil {
 		return Data{}
 	}
@@ -113,6 +118,7 @@ func dataAmong(list []Resource) Data {
 		if r.Entry != nil && (hasData(r) || resourcetype.IsStack(r.Entry.ResourceType)) {
 			path := strings.TrimPrefix(strings.ReplaceAll(r.Nested, "~", "/")+"/"+r.LogicalID, "/")
 			d.names = append(d.names, path+" ("+r.Entry.ResourceType+")")
+			d.resources = append(d.resources, r)
 		}
 	}
 	return d

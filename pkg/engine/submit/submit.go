@@ -190,8 +190,10 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 	req.ShowPlan = sub.ShowPlan && sub.Command == runlog.CommandDeploy && sub.PlanRun == ""
 	req.Unreviewed = sub.Command == runlog.CommandDeploy && (sub.Unreviewed || sub.PlanRun == "")
 	req.Consented = sub.Consented
+	req.CreatedBefore = sub.CreatedBefore
 	req.Moves.Prepared = sub.PreparedMoves
 	req.Watch = sub.Watch
+	req.Hotswap = sub.Hotswap
 	// Only a plan run may be lenient. In any other run, a caller could use it to turn guards and policies into warnings.
 	req.Options.Lenient = sub.Options.Lenient && sub.Command == runlog.CommandPlan
 	seen := map[string]bool{}

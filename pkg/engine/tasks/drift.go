@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -88,7 +89,7 @@ func (n NotCompared) Recordable() bool {
 // can't record. The Reason of such a property can contain an AWS request ID, which would change the hash on every check.
 func (n NotCompared) Fingerprint() string {
 	n.Properties = slices.DeleteFunc(slices.Clone(n.Properties), func(g drift.Gap) bool { return !g.Recordable })
-	n, _ = n.masked()
+	n, _ = n.masked(resourcetype.FreeText)
 	return fingerprint(n)
 }
 
@@ -117,7 +118,7 @@ type Finding struct {
 // Fingerprint identifies a finding. It changes if the same resource drifts further. It does not depend on masked text, because a request
 // stores it, and a weak secret could be guessed from its hash.
 func (f Finding) Fingerprint() string {
-	f, _ = f.masked()
+	f, _ = f.masked(resourcetype.FreeText)
 	return fingerprint(f)
 }
 

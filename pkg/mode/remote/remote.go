@@ -175,6 +175,7 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 	s.ShowPlan = sub.ShowPlan
 	s.Detach = sub.Detach
 	s.Watch = sub.Watch
+	s.Hotswap = sub.Hotswap
 	s.Unreviewed = sub.Unreviewed
 	s.Consented = sub.Consented
 
@@ -385,7 +386,7 @@ func (p *Plane) PlanViews(ctx context.Context, runID string) ([]plan.StackView, 
 			Detail: "only the caller who requested a plan can read it",
 		}}.WithNext("Run ", diag.Slipway("diff"), ".")
 	}
-	return r.Plans, nil
+	return plan.WithoutSecrets(r.Plans), nil
 }
 
 // Outputs returns the outputs that a stack's run has reported to this caller, or nil.

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -70,11 +71,13 @@ func (c *Command) Follow(ctx context.Context, runID string, follow func(runID st
 func (c *Command) submit(ctx context.Context) (views []plan.StackView, err error) {
 	sub := c.Submission
 	if c.repeated {
+		sub.CreatedBefore = planrisk.CreatedBefore(c.Approved)
 		if sub.Options.OnDrift != request.RevertDrift {
 			sub.Options.OnDrift = "" // The check has passed, and an interrupted update may look like drift.
 		}
 		h, err := c.execute(ctx, c.Stacks, run.Submission{
 			Command: runlog.CommandPlan, Of: sub.Command, Options: sub.Options, Parameters: sub.Parameters, Caller: sub.Caller, Transient: true,
+			CreatedBefore: sub.CreatedBefore,
 		})
 		if err != nil {
 			return nil, err

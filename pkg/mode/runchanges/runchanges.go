@@ -113,7 +113,7 @@ func Plans(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, 
 func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, diag.Diagnostics, error) {
 	if queries := p.Capabilities().Queries; queries != nil {
 		response, err := queries.View(ctx, stackview.Query{Subject: stackview.Waiting, Runs: []string{runID}})
-		return response.Plans, response.Warnings, err
+		return plan.WithoutSecrets(response.Plans), response.Warnings, err
 	}
 
 	plans, err := Plans(ctx, p, runID)

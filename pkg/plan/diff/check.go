@@ -166,7 +166,9 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 	}
 	switch p.Kind {
 	case schema.ProblemType, schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
-		d.ShowValue = !t.IsWriteOnly(p.Path) // the value of a write-only property is not shown, because it may be a secret
+		// The value is not known here, and that of a write-only property may be a secret too.
+		mayBeSecret := resourcetype.SensitivityOf(resourcetype.Place{Type: r.Type, Path: p.Path}, "any text") == resourcetype.SecretText
+		d.ShowValue = !mayBeSecret && !t.IsWriteOnly(p.Path)
 		if !d.ShowValue {
 			d.Summary = dotted(p.Path) + ": " + d.Summary // The CLI adds the property only together with its value.
 		}

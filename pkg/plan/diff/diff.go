@@ -45,7 +45,7 @@ type Change struct {
 	// Retain is true if the resource is removed from the state but not deleted from AWS, for example because of its DeletionPolicy or
 	// UpdateReplacePolicy.
 	Retain bool `json:"retain,omitempty"`
-	// KeyOf is set for an encryption key that is retained despite its policy. It names the resource whose retained data or final snapshot
+	// KeyOf is set for an encryption key or its alias that is retained despite its policy. It names the resource whose retained data or final snapshot
 	// needs the key, by its logical ID, or as STACK/LOGICALID if it is in another stack. The planner sets it.
 	KeyOf string `json:"keyOf,omitempty"`
 	// RetainedID is the physical ID of the retained resource. The planner sets it.
@@ -82,6 +82,9 @@ type Change struct {
 	// Predecessor is set for a new stateful resource if a stack that has left the app has one with its logical ID and type. It names that
 	// resource as "Stack/Resource". The planner sets it.
 	Predecessor string `json:"predecessor,omitempty"`
+	// HasSuccessor is true if a resource with a resourcetype.SuccessorRisk is removed, and a new one seems to take its place. The planner
+	// sets it.
+	HasSuccessor bool `json:"hasSuccessor,omitempty"`
 	// PairedWith is set if the deploy recreates a stateless resource that a recorded move should have kept. For the delete, it is the
 	// address of the new resource. If no plan has that delete, the create has the address of the deployed resource. The planner sets it.
 	PairedWith string `json:"pairedWith,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // Loss describes how an in-place update deletes data or weakens the protection of data.
@@ -17,6 +18,8 @@ type Loss struct {
 	Property string `json:"property"`
 	// Summary says what the update does: "lowers RetentionInDays from 30 to 7".
 	Summary string `json:"summary"`
+	// Guessed is true if there is probably no data to lose, as below the new prefix of a BucketDeployment. Such a loss needs no consent.
+	Guessed bool `json:"guessed,omitempty"`
 }
 
 // notKnown represents a value that is unknown until the deploy. The checks assume the worst case for such a value.
@@ -143,7 +146,21 @@ func (c Change) UnstatedLosses() []Loss {
 	if changesInPlace && resourcetype.IsCustom(c.Type) && !resourcetype.SetsLogRetention(c.Type) {
 		unstated = append(unstated, c.recordedLosses()...)
 	}
-	return unstated
+	return slices.DeleteFunc(unstated, func(l Loss) bool { return l.Guessed })
+}
+
+// UnstatedLossesOfWrite returns the UnstatedLosses of an update whose properties are all resolved.
+func UnstatedLossesOfWrite(typeName string, recorded, resolved map[string]any) []Loss {
+	t, _ := schema.Lookup(typeName)
+	_, changes := Reassess(t, typeName, recorded, resolved)
+
+	losses := Change{Type: typeName, Changes: changes}.regeneratedSecret()
+	for _, loss := range resourcetype.LossesOfUpdate(typeName, recorded, resolved) {
+		if !loss.Guessed {
+			losses = append(losses, Loss(loss))
+		}
+	}
+	return losses
 }
 
 func anyValue(string) bool { return true }

@@ -108,8 +108,8 @@ func sameActions(p pair) *Difference {
 		}
 	}
 	for _, c := range p.was.View.Changes {
-		// Somebody else has reverted the drift, or a later release knows that the values which the resource refers to stay.
-		if (len(c.Reverted) > 0 || c.Speculative) && cmp.Or(actions[key(c)][1], diff.ActionNone) == diff.ActionNone {
+		// Somebody else has reverted the drift, the resource has become stable, or a later release knows that the values which it refers to stay.
+		if (len(c.Reverted) > 0 || c.Unfinished || c.Speculative) && cmp.Or(actions[key(c)][1], diff.ActionNone) == diff.ActionNone {
 			delete(actions, key(c))
 		}
 		if actions[key(c)] == [2]diff.Action{diff.ActionReplace, diff.ActionUpdate} {

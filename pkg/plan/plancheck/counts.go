@@ -18,6 +18,8 @@ type Counts struct {
 	// the state and leave the resource in AWS unchanged.
 	Retain, Record     int
 	Unchanged, Outputs int
+	// Settings is the number of changed settings of the stacks themselves.
+	Settings int
 	// Move is the number of resources that get a new address, with or without another change. MoveOut counts those that leave a stack.
 	Move, MoveOut int
 	// Undecided is the number of nested stacks whose changes can't be determined. Later is the number of stacks whose changes can be
@@ -62,12 +64,13 @@ func Count(list []plan.StackView) Counts {
 			}
 		}
 		c.Outputs += len(Outputs(v))
+		c.Settings += len(v.Settings)
 	}
 	return c
 }
 
-// Any reports whether the plan changes anything, even if only the state or an output.
-func (c Counts) Any() bool { return c.resources()+c.Outputs > 0 }
+// Any reports whether the plan changes anything, even if only the state, an output or a setting.
+func (c Counts) Any() bool { return c.resources()+c.Outputs+c.Settings > 0 }
 
 func (c Counts) resources() int {
 	return c.Create + c.Update + c.Replace + c.Delete + c.Retain + c.Record + c.Move + c.MoveOut
@@ -107,6 +110,9 @@ func (c Counts) changes() string {
 	add(c.Record, "in the state only")
 	if c.Outputs > 0 {
 		parts = append(parts, texts.Plural(c.Outputs, "output")+" to change")
+	}
+	if c.Settings > 0 {
+		parts = append(parts, texts.Plural(c.Settings, "stack setting")+" to change")
 	}
 	if c.Later > 0 {
 		parts = append(parts, texts.Plural(c.Later, "stack")+" not compared")

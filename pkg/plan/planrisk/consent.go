@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/allowchange"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
@@ -29,25 +30,37 @@ func Losses(list []plan.StackView) (losses []StackLoss) {
 	return losses
 }
 
-// Unconsented returns those of the Losses for which the request of the plans has no consent.
+// Unconsented returns those of the certain Losses for which the request of the plans has no consent.
 func Unconsented(list []plan.StackView) []StackLoss {
-	return slices.DeleteFunc(Losses(list), func(l StackLoss) bool { return l.Allowed })
+	return slices.DeleteFunc(Losses(list), func(l StackLoss) bool { return l.Allowed || l.Possible })
 }
 
-// ConsentTo returns the consent that a person gives by approving some plans. In a plan without marks, as release 0.11.0 has stored it, it
-// covers the losses that the changes show.
+// Possible returns those of the possible Losses for which the request of the plans has no consent. The run judges them at the write.
+func Possible(list []plan.StackView) []StackLoss {
+	return slices.DeleteFunc(Losses(list), func(l StackLoss) bool { return l.Allowed || !l.Possible })
+}
+
+// ConsentTo returns the consent that a person gives by approving some plans. A stored plan may lack marks: release 0.11.0 has made none,
+// and 0.12.0 none for instances and log groups. It then covers the losses that the changes show.
 func ConsentTo(list []plan.StackView) (consents []plan.Consent) {
-	// Such a plan does not say which removed resources have a successor, but it has shown their removal.
-	shown := func(diff.Change) Evidence { return Evidence{Succeeded: true} }
+	// Such a plan lacks the evidence, but it has shown the changes.
+	shown := func(diff.Change) Evidence {
+		ofSwitch := func(diff.Switch) SwitchEvidence { return SwitchEvidence{ToEmpty: true} }
+		return Evidence{Succeeded: true, KeepsLogsLong: true, SharesGroup: true, OfSwitch: ofSwitch}
+	}
+
 	for _, v := range list {
-		losses := v.Losses
-		if losses == nil {
-			losses = FindLosses(v, shown)
+		marked := map[string]bool{}
+		for _, l := range v.Losses {
+			consents = append(consents, plan.Consent{Stack: plan.StackOf(v), LogicalID: l.LogicalID, PhysicalID: l.PhysicalID})
+			marked[l.LogicalID] = true
 		}
-		for _, l := range losses {
-			consent := plan.Consent{Stack: plan.StackOf(v), LogicalID: l.LogicalID, PhysicalID: l.PhysicalID}
-			consent.AnyPhysicalID = v.Losses == nil
-			consents = append(consents, consent)
+
+		for _, l := range FindLosses(v, shown) {
+			mayLackMark := v.Losses == nil || resourcetype.IsInstance(l.Type) || resourcetype.IsLogGroup(l.Type)
+			if mayLackMark && !marked[l.LogicalID] {
+				consents = append(consents, plan.Consent{Stack: plan.StackOf(v), LogicalID: l.LogicalID, AnyPhysicalID: true})
+			}
 		}
 	}
 	return consents
@@ -55,6 +68,10 @@ func ConsentTo(list []plan.StackView) (consents []plan.Consent) {
 
 // CoveredBy reports whether one of the consents is for the loss.
 func (l StackLoss) CoveredBy(consents []plan.Consent) bool {
+	if l.Possible && l.AllowChange == "" {
+		return false // It needs --force-stateful-recreation, like a certain replacement.
+	}
+
 	return slices.ContainsFunc(consents, func(c plan.Consent) bool {
 		sameResource := c.Stack == l.Stack && c.LogicalID == l.LogicalID
 		if sameResource && (c.AnyPhysicalID || c.PhysicalID == l.PhysicalID) {

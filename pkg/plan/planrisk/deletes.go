@@ -56,3 +56,26 @@ func (s surroundings) ofDelete(c diff.Change) DataRisk {
 func IsHarmlessDelete(typeName string, properties map[string]any) bool {
 	return resourcetype.DeleteRisk(typeName, nil) != "" && resourcetype.DeleteRisk(typeName, properties) == ""
 }
+
+// SuccessorRisk says what a change may cost by giving a resource that is not stateful a successor, or returns "". Like a DeleteRisk, that
+// reaches the level "stateful".
+func SuccessorRisk(c diff.Change) string {
+	if c.HeldBy != "" || c.Adopted || (c.Action != diff.ActionReplace && !c.HasSuccessor) {
+		return ""
+	}
+	return resourcetype.SuccessorRisk(cmp.Or(c.OldType, c.Type))
+}
+
+// ofSuccessor words SuccessorRisk. A rollback returns to the original resource.
+func (s surroundings) ofSuccessor(c diff.Change) DataRisk {
+	cost := SuccessorRisk(c)
+	switch {
+	case cost == "" || s.rollback || s.rebuilt:
+		return DataRisk{}
+	case c.Action == diff.ActionDelete:
+		return DataRisk{Reason: "is removed, and " + cost}
+	case c.Speculative:
+		return DataRisk{Reason: "may be replaced, in which case " + cost}
+	}
+	return DataRisk{Reason: "is replaced, and " + cost}
+}

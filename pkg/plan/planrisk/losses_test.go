@@ -41,7 +41,7 @@ func TestWhichChangesAtTheLevelStatefulAreLosses(t *testing.T) {
 		"a deleted instance":    {change: deleted(instance), want: plan.LossDeleted},
 		"a deleted log group":   {change: deleted("AWS::Logs::LogGroup")},
 		"an unknown handler":    {change: deleted("Custom::Seed")},
-		"a replaced instance":   {change: diff.Change{Type: instance, Action: diff.ActionReplace}},
+		"a replaced instance":   {change: diff.Change{Type: instance, Action: diff.ActionReplace}, want: plan.LossReplaced},
 		"an instance that gets a new logical ID": {
 			change: diff.Change{Type: instance, Action: diff.ActionDelete, Origin: host},
 			beside: []diff.Change{{LogicalID: "New", Type: instance, Action: diff.ActionCreate, Origin: host}},

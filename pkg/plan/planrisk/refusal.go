@@ -37,6 +37,12 @@ func Refusal(losses []StackLoss) diag.Diagnostics {
 	return diag.Diagnostics{refusal}
 }
 
+// RefusalAtWrite returns the error for a possible loss that has become certain.
+func RefusalAtWrite(loss StackLoss) diag.Diagnostics {
+	loss.Summary += ", and the values that are now known make that certain"
+	return Refusal([]StackLoss{loss})
+}
+
 // advice begins with the commands that lose nothing.
 func advice(losses []StackLoss) diag.Text {
 	var sentences []string
@@ -61,7 +67,7 @@ func advice(losses []StackLoss) diag.Text {
 }
 
 func asFlag(value string) string {
-	if strings.Contains(value, "*") {
+	if strings.ContainsAny(value, "*#") {
 		value = "'" + value + "'"
 	}
 	return "--allow-change " + value
@@ -86,7 +92,7 @@ func ValuesFor(losses []StackLoss) []string {
 
 	return distinct(collections.Map(losses, func(l StackLoss) string {
 		group := groups[groupOf(l)]
-		if len(group) == 1 {
+		if len(distinct(slices.Clone(group))) == 1 {
 			return l.AllowChange
 		}
 		merged := commonConstruct(group) + "/**"

@@ -59,6 +59,9 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 		if risk.Reason == "" {
 			risk = ofLostAddress(c)
 		}
+		if risk.Reason == "" {
+			risk = around.ofSuccessor(c)
+		}
 		if len(c.Switches) > 0 {
 			risk = withSwitches(risk, c)
 		}

@@ -30,7 +30,7 @@ type Options struct {
 	// NoValues keeps physical IDs and property values out of notes, risks and paths. It is for a caller that shows no values.
 	NoValues bool
 	// Hide is passed on as [valuediff.Options.Hide].
-	Hide func(path, text string) bool
+	Hide func(text string) bool
 	// Names has the constructs of the app, if the caller knows more of them than the plans change. The plans are added to it.
 	Names *constructnames.Index
 

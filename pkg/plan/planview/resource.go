@@ -210,8 +210,10 @@ func (d describer) resource(c diff.Change) Resource {
 		} else if source := planrisk.RestoredFrom(c); d.NoValues && source != "" {
 			r.Risk = strings.Replace(r.Risk, " from "+source, " from a backup", 1)
 		}
-		if d.needsConsent(c) {
+		if d.needsConsent(c, false) {
 			r.Risk += " This loss needs consent."
+		} else if d.needsConsent(c, true) {
+			r.Risk += " Without consent, the deploy stops before such a loss."
 		}
 	}
 	if c.Action != diff.ActionCreate || d.NewProperties {
@@ -227,12 +229,13 @@ func (d describer) resource(c diff.Change) Resource {
 	return r
 }
 
-// needsConsent reports whether a change has a loss that nobody has agreed to. An old resource shares its logical ID with the current one.
-func (d describer) needsConsent(c diff.Change) bool {
+// needsConsent reports whether a change has a certain or a possible loss that nobody has agreed to. An old resource shares its logical ID
+// with the current one.
+func (d describer) needsConsent(c diff.Change, possible bool) bool {
 	return slices.ContainsFunc(d.losses, func(loss plan.Loss) bool {
 		_, isOfOld := d.risks[[2]string{loss.LogicalID, loss.PhysicalID}]
 		isOfChange := loss.PhysicalID == c.Leftover || (c.Leftover == "" && !isOfOld)
-		return loss.LogicalID == c.LogicalID && isOfChange && !loss.Allowed
+		return loss.LogicalID == c.LogicalID && isOfChange && !loss.Allowed && loss.Possible == possible
 	})
 }
 
@@ -416,6 +419,8 @@ func (d describer) notes(c diff.Change) (notes []string) {
 // retention says why a resource stays in AWS, or why it does not despite its policy.
 func (d describer) retention(c diff.Change) string {
 	switch {
+	case c.KeyOf != "" && !resourcetype.IsEncryptionKey(c.Type):
+		return "stays in AWS: the data that is kept of " + d.name(c.KeyOf) + " names its key by this alias"
 	case c.KeyOf != "":
 		return "stays in AWS: the data that is kept of " + d.name(c.KeyOf) + " needs this key; delete the key in KMS when you no longer need that data"
 	case c.HeldBy != "" && resourcetype.Of(c.Type).EmptiesIfTagged != "":

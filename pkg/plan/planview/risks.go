@@ -38,7 +38,8 @@ func AtRisk(risks []planrisk.DataRisk) []string {
 	var deleted, others []string
 	for _, risk := range risks {
 		name := constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin)
-		ownRisk := risk.Stateful || len(risk.Losses()) > 0 || len(risk.DeletesOutside) > 0 || cmp.Or(planrisk.DeleteRisk(risk.Change), risk.PairedWith) != ""
+		ownRisk := risk.Stateful || len(risk.Losses()) > 0 || len(risk.DeletesOutside) > 0 ||
+			cmp.Or(planrisk.DeleteRisk(risk.Change), planrisk.SuccessorRisk(risk.Change), risk.PairedWith) != ""
 		switch {
 		case risk.Deletes:
 			deleted = append(deleted, name)

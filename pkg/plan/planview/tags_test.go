@@ -55,7 +55,7 @@ func TestATagThatChangesOnManyResourcesTakesOneRow(t *testing.T) {
 		},
 		"a view without values has no key": {changes: many(), options: Options{NoValues: true}, want: []string{"tags (3 resources)"}},
 		"a hidden value stays hidden": {
-			changes: many(), options: Options{Hide: func(string, string) bool { return true }}, want: []string{`tag build (3 resources) Tags.build: "***" → "***" (a secret changes)`},
+			changes: many(), options: Options{Hide: func(string) bool { return true }}, want: []string{`tag build (3 resources) Tags.build: "***" → "***" (a secret changes)`},
 		},
 	} {
 		s := viewOf(plan.StackView{Stack: "Shop", Changes: c.changes}, c.options)

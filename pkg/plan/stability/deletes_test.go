@@ -36,6 +36,7 @@ func TestWhichCleanupsMakeADeployWait(t *testing.T) {
 	} {
 		write := plan.Operation{ID: "Web", LogicalID: "Web", Type: service, Action: c.write, Phase: plan.PhaseForward}
 		s := &Stack{Operations: []plan.Operation{write, c.cleanup}, Postponed: map[string]bool{"Gone": c.postponed}, Unseen: c.unseen}
+		s.Iterates = true // Any other deploy waits for every service.
 
 		if got := Alone(provider.WaitDefault, s).Decide().Await[Node{Name: "Web"}]; got != c.waits {
 			t.Errorf("%s: the deploy waits: %t, want %t", name, got, c.waits)

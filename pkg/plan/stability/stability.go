@@ -3,7 +3,7 @@
 // A few types stabilize late: AWS accepts a change at once, and then takes seconds or minutes to roll it out. Their providers return early
 // unless they are asked to wait. A run goes on early only if nothing can tell. It waits for such a resource in three cases:
 //
-//   - The operation can still fail.
+//   - The operation can still fail. That includes each deployment of an ECS service, except in an iteration.
 //   - A custom resource, a service or a change of an existing resource depends on the resource, in any stack.
 //   - The deployment later gives up anything that is worth a wait, in any stack. To give up is to delete, to release a retained stateful
 //     resource, or to drop an imported value. No dependency says what running code uses, so none is consulted.
@@ -64,6 +64,8 @@ type Stack struct {
 	DropsImports bool
 	// Watch is true in a deploy of `slipway watch`. See UnfinishedMode.
 	Watch bool
+	// Iterates is true in a deploy of `slipway watch` or with --hotswap, whose user sees a crash and deploys again.
+	Iterates bool
 	// Awaited reports whether a decision about more stacks has asked for a wait. It may be nil.
 	Awaited func(logicalID string) bool
 }
@@ -190,8 +192,10 @@ func (s *Stack) NeedsDecision() bool {
 // mayFailLate reports whether an operation can still fail after AWS has accepted it. A rollback does not wait for that reason, because it
 // has nothing to fall back to.
 func (s *Stack) mayFailLate(op plan.Operation) bool {
-	failsLate := resourcetype.Of(op.Type).FailsLate
-	return op.Phase == plan.PhaseForward && failsLate != nil && failsLate(s.write(op))
+	facts := resourcetype.Of(op.Type)
+	fails := facts.FailsLate != nil && facts.FailsLate(s.write(op))
+	mayCrash := !s.Iterates && facts.MayNeverStabilize != nil && facts.MayNeverStabilize(s.write(op))
+	return op.Phase == plan.PhaseForward && (fails || mayCrash)
 }
 
 func (s *Stack) write(op plan.Operation) resourcetype.Write {

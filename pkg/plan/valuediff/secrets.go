@@ -7,8 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 )
 
-// keysOfSecret describes the change of a secret that the template spells out. It names the keys that change, and shows no value, because
-// more people read a log or a pull request than the template.
+// keysOfSecret describes the change of a secret that the template spells out. It names the keys that change. The planner has masked their
+// values.
 func keysOfSecret(c change) (entries []Entry) {
 	masked := func(suffix string, hadOld, hasNew bool) Entry {
 		e := Entry{Path: c.label + suffix, OldPath: c.oldPath + suffix, Kind: Value}

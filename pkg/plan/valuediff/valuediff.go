@@ -26,7 +26,7 @@ type Options struct {
 	// Name, if set, names a reference in an unknown value, such as "Role.Arn" or "export:Name".
 	Name func(ref string) string
 	// Hide, if set, reports whether a value is shown as "***". It receives whole values, and also their Base64-decoded text.
-	Hide func(path, text string) bool
+	Hide func(text string) bool
 }
 
 // Kind says how an entry describes its change.
@@ -177,22 +177,22 @@ func (o Options) changeOf(pc diff.PropertyChange) change {
 	if pc.Draft != nil {
 		c.new = pc.Draft
 	}
-	if o.hides(c.label, c.old) {
+	if o.hides(c.old) {
 		c.old = diff.Mask
 	}
-	if o.hides(c.label, c.new) {
+	if o.hides(c.new) {
 		c.new = diff.Mask
 	}
 	return c
 }
 
-func (o Options) hides(path string, v any) bool {
+func (o Options) hides(v any) bool {
 	if o.Hide == nil || v == nil {
 		return false
 	}
 	text, _ := v.(string)
 	decoded, encoded := texts.FromBase64(text)
-	return o.Hide(path, oneLine(v)) || (encoded && o.Hide(path, decoded))
+	return o.Hide(oneLine(v)) || (encoded && o.Hide(decoded))
 }
 
 // splitPosition splits the path of a list's item into the path of the list and the item's index.

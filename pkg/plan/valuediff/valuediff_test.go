@@ -82,10 +82,10 @@ func TestOf(t *testing.T) {
 }
 
 func TestHideSeesWholeAndDecodedValues(t *testing.T) {
-	o := Options{Hide: func(path, text string) bool { return strings.Contains(path+text, "password") }}
+	o := Options{Hide: func(text string) bool { return strings.Contains(text, "password") }}
 	got := shown(Of([]diff.PropertyChange{
 		{Path: "UserData", Old: encode("set password\n\n\n\nmarker1"), New: encode("set password\n\n\n\nmarker2")},
-		{Path: "Environment.0.Value", Label: "Environment[password].Value", Old: "marker1", New: "marker2"},
+		{Path: "Environment.0.Value", Old: "password marker1", New: "password marker2"},
 		{Path: "Text", Unknown: true, Draft: "password marker (known after deploy: A)"},
 	}, o))
 	if text := strings.Join(got, "\n"); len(got) != 3 || strings.Contains(text, "marker") {

@@ -2,6 +2,7 @@ package services
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -157,5 +158,45 @@ func TestAServiceIsUnstableAfterAnUpdateUnlessOnlyItsTagsHaveChanged(t *testing.
 		if err != nil || done.Unstable != want {
 			t.Errorf("%s: Unstable is %t with the error %v, want %t", properties, done.Unstable, err, want)
 		}
+	}
+}
+
+func TestTheWaitForAServiceFailsAfterThreeFailedTasksAndTenMinutesWithoutProgress(t *testing.T) {
+	for name, c := range map[string]struct {
+		failed  int
+		undoing bool
+		fails   bool
+	}{
+		"a crashing image": {failed: 3, fails: true},
+		"a slow start":     {failed: 2},
+		"a rollback":       {failed: 3, undoing: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const service = "AWS::ECS::Service"
+			now := clocktest.NewFake(time.Unix(0, 0))
+			p := sdktest.Provider(t, setOf(service), service, now, func(*http.Request, string) (int, string) {
+				described := fmt.Sprintf(`{"serviceArn": "a/c/s", "status": "ACTIVE", "deployments": [{"id": "d", "status": "PRIMARY",
+					"rolloutState": "IN_PROGRESS", "desiredCount": 2, "runningCount": 0, "failedTasks": %d}]}`, c.failed)
+				return http.StatusOK, `{"service": ` + described + `, "services": [` + described + `]}`
+			})
+			req := provider.Request{
+				Type: service, PhysicalID: "a/c/s", Wait: provider.WaitFull, Undoing: c.undoing,
+				Previous: map[string]any{"TaskDefinition": "good"}, Properties: map[string]any{"TaskDefinition": "bad"},
+			}
+			progress, err := p.Update(t.Context(), req)
+			if err != nil || progress.Handle == nil {
+				t.Fatalf("got %+v, %v; want a wait", progress, err)
+			}
+
+			now.Advance(9 * time.Minute)
+			if progress, err = p.Poll(t.Context(), req, *progress.Handle); err != nil {
+				t.Fatalf("after nine minutes: %v", err)
+			}
+
+			now.Advance(2 * time.Minute)
+			if _, err = p.Poll(t.Context(), req, *progress.Handle); (err != nil) != c.fails {
+				t.Errorf("after eleven minutes the error is %v, want one: %t", err, c.fails)
+			}
+		})
 	}
 }

@@ -81,6 +81,9 @@ func parametersOf(gen state.Generation, declared *template.Template) []Value {
 		case !given:
 			v = Value{Name: name, Text: text(p.Default), Default: p.Default != nil}
 		}
+		if resourcetype.SensitivityOf(resourcetype.Place{Path: []string{name}}, v.Text) == resourcetype.SecretText {
+			v = Value{Name: name, Secret: true}
+		}
 		v.Description = p.Description
 		all[name] = v
 	}
@@ -114,27 +117,33 @@ func (r Reader) templateText(ctx context.Context, ref addrs.StackRef) (string, e
 			delete(declaration, "Default")
 		}
 	}
-	maskLiteralSecrets(d.template.Document)
 	var indented bytes.Buffer
-	body, err := format.Marshal(d.template.Document)
+	body, err := format.Marshal(withoutSecrets(d.template.Document))
 	if err == nil {
 		err = json.Indent(&indented, body, "", "  ")
 	}
 	return indented.String(), err
 }
 
-// maskLiteralSecrets masks the values that a template spells out for its secrets, as a plan does. It searches the whole section, because
-// a loop has its resources in a list. A value that is only a reference stays.
-func maskLiteralSecrets(document map[string]any) {
+// withoutSecrets returns a template without the secrets that it spells out. A value that is only a reference stays.
+func withoutSecrets(document map[string]any) any {
+	masker := resourcetype.Masker{From: resourcetype.SecretText, Mask: func([]string, string) string { return diff.Mask }}
+
+	// The first two steps know the type of a resource and the name of a parameter. The last one covers the rest, such as loops and mappings.
 	for _, node := range jsonvalue.Nodes(document["Resources"]) {
-		properties, _ := node.(map[string]any)
-		value := properties[resourcetype.LiteralSecret]
-		function, _ := value.(map[string]any)
-		isReference := function["Ref"] != nil || function["Fn::GetAtt"] != nil
-		if value != nil && !isReference {
-			properties[resourcetype.LiteralSecret] = diff.Mask
+		resource, _ := node.(map[string]any)
+		if typeName, _ := resource["Type"].(string); typeName != "" && resource["Properties"] != nil {
+			resource["Properties"], _ = masker.Value(resourcetype.Place{Type: typeName}, resource["Properties"])
 		}
 	}
+	parameters, _ := document["Parameters"].(map[string]any)
+	for name, node := range parameters {
+		if declaration, _ := node.(map[string]any); declaration["Default"] != nil {
+			declaration["Default"], _ = masker.Value(resourcetype.Place{Path: []string{name}}, declaration["Default"])
+		}
+	}
+	masked, _ := masker.Value(resourcetype.Place{}, document)
+	return masked
 }
 
 func (r Reader) changes(ctx context.Context, runIDs []string) (map[string][]diff.Change, map[string][]diff.OutputChange, error) {

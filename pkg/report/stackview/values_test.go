@@ -17,9 +17,8 @@ func TestATemplateIsShownWithoutItsLiteralSecrets(t *testing.T) {
 		}}
 	}
 
-	got := template("hunter2", object{"Fn::Sub": "${User}:hunter2"})
-	maskLiteralSecrets(got)
-	if want := template("***", "***"); !jsonvalue.Equal(got, want) {
+	got := withoutSecrets(template("hunter2", object{"Fn::Sub": "${User}:hunter2"}))
+	if want := template("***", object{"Fn::Sub": "***"}); !jsonvalue.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

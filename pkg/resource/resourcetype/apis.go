@@ -11,6 +11,8 @@ type API struct {
 	Deployment, Stage string
 	// Routing has the types that say which requests the API accepts, where it sends them, and how it responds.
 	Routing []string
+	// HasAutoDeploy is true if a stage can deploy itself.
+	HasAutoDeploy bool
 }
 
 var apis = []API{
@@ -27,6 +29,7 @@ var apis = []API{
 			"AWS::ApiGatewayV2::Authorizer", "AWS::ApiGatewayV2::Integration", "AWS::ApiGatewayV2::IntegrationResponse", "AWS::ApiGatewayV2::Model",
 			"AWS::ApiGatewayV2::Route", "AWS::ApiGatewayV2::RouteResponse",
 		},
+		HasAutoDeploy: true,
 	},
 }
 

@@ -2,6 +2,7 @@ package resourcetype
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -44,8 +45,27 @@ func DeleteRisk(typeName string, properties map[string]any) string {
 	return "its handler may delete data"
 }
 
+// successorRisks has the types that an app may drop without a loss, but whose successor lacks something that people or other systems rely on.
+var successorRisks = map[string]string{
+	"AWS::ApiGateway::ApiKey":     "its successor has another value",
+	"AWS::Cognito::UserPoolGroup": "its successor has no members",
+	"AWS::EC2::EIP":               "its successor has another IP address",
+}
+
+// SuccessorRisk says what it costs that a new resource takes the place of one of a type that is not stateful, or returns "".
+func SuccessorRisk(typeName string) string { return successorRisks[typeName] }
+
+// defaultLogRetention is the retention in days that the CDK gives a log group.
+const defaultLogRetention = 731
+
+// KeepsLogsLong reports whether a deployed resource is a log group that keeps its events for longer than the CDK's default, or may do so.
+func KeepsLogsLong(typeName string, properties map[string]any) bool {
+	days, err := strconv.ParseFloat(scalarAt(properties, "RetentionInDays"), 64)
+	return IsLogGroup(typeName) && (err != nil || days > defaultLogRetention)
+}
+
 // IsInstance reports whether a type is that of EC2 instances. EC2 deletes the root volume with an instance, and a replacement gets none of
-// its other volumes. The type is not stateful, because --yes has to replace a bastion host.
+// its other volumes. The type is not stateful, because an app may ask for a new instance with each change of its user data.
 func IsInstance(typeName string) bool { return typeName == "AWS::EC2::Instance" }
 
 // InstanceImage is the property that has the machine image of an instance.

@@ -229,6 +229,9 @@ type Facts struct {
 	// FailsLate reports whether a create or update can still fail after AWS has accepted the request. Its result is then known only once
 	// the resource has stabilized. FailsLate may be nil.
 	FailsLate func(Write) bool
+	// MayNeverStabilize reports whether only the app's own code decides if a write becomes stable, as with an image that may crash. Every
+	// deploy waits for such a write, unless it serves an iteration. MayNeverStabilize may be nil.
+	MayNeverStabilize func(Write) bool
 	// RunsTasks is true if the resource runs ECS tasks. If the resource fails, its stopped tasks show the reason.
 	RunsTasks bool
 	// DeletedAfter lists resource types. Related resources of these types must be deleted before this resource, even if the state records no

@@ -18,7 +18,11 @@ const (
 )
 
 // HandlerLoss says what a handler deletes because of a top-level property. Its Summary quotes no value.
-type HandlerLoss struct{ Property, Summary string }
+type HandlerLoss struct {
+	Property, Summary string
+	// Guessed is true if nothing shows that there is data to delete.
+	Guessed bool
+}
 
 // HandlerTarget returns the property that names the bucket or log group in which the handler of a type deletes data, or "".
 func HandlerTarget(typeName string) string {
@@ -47,23 +51,25 @@ func IsHandlerTarget(handlerType, target, typeName, name string) bool {
 	return strings.HasPrefix(target, "/aws/"+strings.ToLower(service)+"/") && strings.Contains(target+"/", "/"+name+"/")
 }
 
-// LossAtNewTarget says what a handler deletes in an existing target that is new to its resource, or returns "". earlier has the properties
-// of the resource that has served that target until now, and is nil if there is none.
-func LossAtNewTarget(typeName string, earlier, desired map[string]any) string {
+// LossAtNewTarget says what a handler deletes in an existing target that is new to its resource. earlier has the properties of the resource
+// that has served that target until now, and is nil if there is none.
+func LossAtNewTarget(typeName string, earlier, desired map[string]any) (_ HandlerLoss, found bool) {
+	property := HandlerTarget(typeName)
 	if typeName == bucketDeployment {
-		if !prunes(desired) || (earlier != nil && prunesMore(earlier, desired) == "") {
-			return ""
-		}
-		return pruning(desired)
+		prunesOthers := prunes(desired) && (earlier == nil || prunesMore(earlier, desired) != "")
+		return HandlerLoss{Property: property, Summary: pruning(desired), Guessed: hasNewPrefix(earlier, desired)}, prunesOthers
 	}
 
 	const days = "RetentionInDays"
 	before, _ := strconv.Atoi(scalarAt(earlier, days))
 	now, _ := strconv.Atoi(scalarAt(desired, days))
-	if desired[days] == nil || (before > 0 && now >= before) {
-		return ""
-	}
-	return "lets the existing events of its log group expire"
+	keepsEvents := desired[days] == nil || (before > 0 && now >= before)
+	return HandlerLoss{Property: property, Summary: "lets the existing events of its log group expire"}, !keepsEvents
+}
+
+// hasNewPrefix reports whether a BucketDeployment writes below a prefix that does not contain its earlier one. old may be nil.
+func hasNewPrefix(old, desired map[string]any) bool {
+	return !strings.HasPrefix(folderOf(old), folderOf(desired))
 }
 
 // LossAtOldTarget says what a handler deletes in the target that its resource leaves in an update, or returns "".
@@ -79,14 +85,14 @@ func LossesOfUpdate(typeName string, old, desired map[string]any) (losses []Hand
 	switch typeName {
 	case bucketDeployment:
 		if property := prunesMore(old, desired); property != "" {
-			losses = append(losses, HandlerLoss{property, pruning(desired)})
+			losses = append(losses, HandlerLoss{Property: property, Summary: pruning(desired), Guessed: hasNewPrefix(old, desired)})
 		}
 		if loss := LossAtOldTarget(typeName, desired); loss != "" && scalarAt(old, keyPrefix) != scalarAt(desired, keyPrefix) {
-			losses = append(losses, HandlerLoss{keyPrefix, loss})
+			losses = append(losses, HandlerLoss{Property: keyPrefix, Summary: loss})
 		}
 	case "Custom::AWSCDK-EKS-Cluster":
 		if loss := replacesCluster(old["Config"], desired["Config"]); loss != "" {
-			losses = append(losses, HandlerLoss{"Config", loss})
+			losses = append(losses, HandlerLoss{Property: "Config", Summary: loss})
 		}
 	}
 	return losses

@@ -33,23 +33,3 @@ func TestTheSecretsThatAHandlerOfTheCDKReadsAreFound(t *testing.T) {
 		})
 	}
 }
-
-func TestOnlyTheValuesOfVariablesParametersAndUserDataMayHoldSecrets(t *testing.T) {
-	for place, want := range map[string]bool{
-		"AWS::Lambda::Function Environment.Variables.Name":                    true,
-		"AWS::Lambda::Function Tags.Environment":                              false,
-		"AWS::Lambda::Function Description":                                   false,
-		"AWS::ECS::TaskDefinition ContainerDefinitions.0.Environment.1.Value": true,
-		"AWS::ECS::TaskDefinition ContainerDefinitions.0.Environment.1.Name":  false,
-		"AWS::CodeBuild::Project Environment.EnvironmentVariables.0.Value":    true,
-		"AWS::CodeBuild::Project Environment.Image":                           false,
-		"AWS::ApiGateway::Stage Variables.key":                                true,
-		"AWS::EC2::LaunchTemplate LaunchTemplateData.UserData":                true,
-		"AWS::SSM::Parameter Value":                                           true,
-	} {
-		typeName, path, _ := strings.Cut(place, " ")
-		if got := MayHoldSecret(typeName, strings.Split(path, ".")); got != want {
-			t.Errorf("%s: got %t, want %t", place, got, want)
-		}
-	}
-}

@@ -60,3 +60,6 @@ func nameOfCall(call string) string {
 	}
 	return strings.ReplaceAll(service, "-", "") + " " + strings.TrimSuffix(action, "command")
 }
+
+// ReadsAcrossRegions reports whether a type is that through which a stack reads the values of the CDK's crossRegionReferences.
+func ReadsAcrossRegions(typeName string) bool { return typeName == "Custom::CrossRegionExportReader" }

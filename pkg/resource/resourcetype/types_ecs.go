@@ -58,6 +58,7 @@ var ecsTypes = []Facts{
 		ServesOldConfiguration: true,
 		RunsTasks:              true,
 		FailsLate:              serviceFailsLate,
+		MayNeverStabilize:      isDeployedByECS,
 		Attribute:              ecsServiceAttribute,
 		MayReplaceOnChange:     []string{"LaunchType"},
 		UpdateSwitchesCode:     true,
@@ -79,6 +80,12 @@ var ecsTypes = []Facts{
 func serviceFailsLate(w Write) bool {
 	deployment, _ := w.Properties["DeploymentConfiguration"].(map[string]any)
 	return enabled(deployment["DeploymentCircuitBreaker"]) || enabled(deployment["Alarms"])
+}
+
+// isDeployedByECS reports whether ECS itself starts the tasks of a service's new version, and not CodeDeploy or another controller.
+func isDeployedByECS(w Write) bool {
+	controller := textAt(w.Properties, "DeploymentController", "Type")
+	return controller != "EXTERNAL" && controller != "CODE_DEPLOY"
 }
 
 // enabled reports whether a setting is true. A value that is not known yet counts as true.

@@ -2,6 +2,9 @@ package resourcetype
 
 var otherTypesAToC = []Facts{
 	{Type: "AWS::ACMPCA::Permission", Access: Access{Grants: "use of a certificate authority", Grantee: "Principal"}},
+	{Type: "AWS::AccountAccess::Entitlement", Access: Access{Grants: "entitlement to an account", Grantee: "Entitlement"}},
+	{Type: "AWS::AppStream::ApplicationEntitlementAssociation", Access: Access{Grants: "entitlement to an application", Grantee: "EntitlementName"}},
+	{Type: "AWS::AppStream::Entitlement", Access: Access{Grants: "entitlement to applications", Grantee: "Attributes"}},
 	{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget",
 		Removals: []Removal{{Source: unknown, Kept: "SuspendedState " +
@@ -91,6 +94,7 @@ var otherTypesAToC = []Facts{
 	{Type: "AWS::CloudFormation::WaitCondition", Immutable: []string{"Count", "Handle", "Timeout"}},
 	{Type: "AWS::CloudTrail::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::CloudTrail::Trail", ARN: ARN{"Arn", "cloudtrail", "trail/{id}"}, Quota: 5, Ref: trailRef},
+	{Type: "AWS::CloudWatch::AccessGrant", Access: Access{Grants: "access to a space", Grantee: "Principal"}},
 	{
 		Type:     "AWS::CloudWatch::Alarm",
 		Name:     NameRule{Property: "AlarmName", MaxLen: 255},
@@ -102,6 +106,7 @@ var otherTypesAToC = []Facts{
 	},
 	{Type: "AWS::CloudWatch::CompositeAlarm", ARN: ARN{"Arn", "cloudwatch", "alarm:{id}"}, IsAlarm: true, CombinesAlarms: true},
 	{Type: "AWS::CloudWatch::Dashboard", Name: NameRule{Property: "DashboardName", MaxLen: 255}, IdleCost: "dashboard"},
+	{Type: "AWS::CloudWatch::DomainAccessGrantForOrganization", Access: Access{Grants: "access to a domain", Grantee: "Principal"}},
 	{Type: "AWS::CloudWatch::ResourceMetricsConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type: "AWS::CodeBuild::Project",

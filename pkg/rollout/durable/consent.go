@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
@@ -64,18 +65,28 @@ func (t *turn) judgeLosses(ctx context.Context, w Work, p stepPlan, plans []plan
 	return noQuestion, failed
 }
 
-// consentOf returns the consent that a job's run has. A revert needs none, because it has its own reasons to ask.
-func (t *turn) consentOf(ctx context.Context, j job) ([]plan.Consent, error) {
+// addConsent gives a job's request the consent that it has, and the stores that its step creates. A revert needs neither, because it has its
+// own reasons to ask.
+func (t *turn) addConsent(ctx context.Context, j job, req *request.Request) error {
 	p := cmp.Or(j.approved, j.reviewed)
 	if p == nil || j.work.Command != runlog.CommandDeploy || j.work.Returning {
-		return nil, nil
+		return nil
 	}
-	if p.Reply == "" && p.MarksLosses {
-		return nil, nil
+
+	agreed := p.Reply != "" || !p.MarksLosses
+	continues := t.progress(j.key).Continues
+	if !agreed && !continues {
+		return nil
 	}
 
 	shown, err := t.show(ctx, *p)
-	return planrisk.ConsentTo(shown.Stacks), err
+	if agreed {
+		req.Consented = planrisk.ConsentTo(shown.Stacks)
+	}
+	if continues {
+		req.CreatedBefore = planrisk.CreatedBefore(shown.Stacks)
+	}
+	return err
 }
 
 // planInEvents returns the plan of a step whose prune release 0.11.0 has postponed, or nil. That release kept only an approved plan.

@@ -69,6 +69,7 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 		switch {
 		case errors.Is(err, errNeedsNewRun):
 			p.Run = ""
+			p.Continues = true
 			waiting = &step{Kind: kindAgain}
 		case waits && next.Kind == kindRun:
 			launches = append(launches, next.launch)

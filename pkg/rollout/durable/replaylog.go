@@ -81,6 +81,8 @@ type jobRecord struct {
 	Attempts int `json:"attempts,omitempty"`
 	// Crashes counts the job's runs that ended because one of the control plane's Lambda functions crashed.
 	Crashes int `json:"crashes,omitempty"`
+	// Continues is true if the job's current run is not its first.
+	Continues bool `json:"continues,omitempty"`
 	// Warnings lists the warnings from the job's runs that have already been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
 	// States are the stack states that the run starts from, keyed by addrs.StackRef.String.

@@ -130,7 +130,7 @@ func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observe
 	if err != nil {
 		return runlog.Header{}, err
 	}
-	if req.Consented, err = t.consentOf(ctx, j); err != nil {
+	if err := t.addConsent(ctx, j, &req); err != nil {
 		return runlog.Header{}, err
 	}
 	if req.Audit != nil && j.work.Changes() {

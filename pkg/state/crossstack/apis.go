@@ -7,8 +7,9 @@ import (
 
 // APIChange tells the run of a stack what follows from its routes of one API of API Gateway, whose deployments may be in other stacks.
 type APIChange struct {
-	// API is the ID of the API.
-	API string `json:"api"`
+	// API is the ID of the API. It is empty if the deployment creates the API, and Route is then the logical ID of a resource that names it.
+	API   string `json:"api"`
+	Route string `json:"route,omitempty"`
 	// Snapshot is what the stack's sidecar records before a route changes.
 	Snapshot state.APISnapshot `json:"snapshot"`
 	// Unserved is the warning with which the run ends if it changes a route. It is nil if a new deployment will serve the changes.

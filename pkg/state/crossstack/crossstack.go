@@ -38,6 +38,10 @@ type Forecast struct {
 	Readers []addrs.StackRef `json:"readers,omitempty"`
 	// Written are the SSM parameters that the family reads and an earlier stack of the deployment writes.
 	Written []string `json:"written,omitempty"`
+	// ParameterReaders are the stacks that name a resource which the family deletes, and may have read it from an SSM parameter.
+	ParameterReaders []ParameterReader `json:"parameterReaders,omitempty"`
+	// Resent are the sorted paths of the resources that are updated with the present values of their dynamic references.
+	Resent []string `json:"resent,omitempty"`
 	// Approved is true if the values from outside have to be those of the plan that was shown.
 	Approved bool `json:"approved,omitempty"`
 	// Awaited are the sorted paths of the resources that have to be stable before the deployment goes on.
@@ -83,6 +87,13 @@ type Revert struct {
 	Dependents []*state.Resource `json:"dependents,omitempty"`
 	// IgnoredTags is drift.Subject.IgnoredTags.
 	IgnoredTags []string `json:"ignoredTags,omitempty"`
+}
+
+// ParameterReader is a stack that may have read a value of another one from an SSM parameter.
+type ParameterReader struct {
+	Stack addrs.StackRef `json:"stack"`
+	// Selected is true if the deployment has the stack.
+	Selected bool `json:"selected,omitempty"`
 }
 
 // Awaits reports whether Awaited has a resource, or a stack that contains it.
@@ -135,7 +146,7 @@ func (f Forecast) ForCleanup() Forecast {
 		u.Earlier = true // The first run has postponed the deletes, and that must not make them due.
 		unstable[path] = u
 	}
-	return Forecast{Exports: exports, Unstable: unstable, Readers: f.Readers, Written: f.Written, Approved: f.Approved}
+	return Forecast{Exports: exports, Unstable: unstable, Readers: f.Readers, Written: f.Written, ParameterReaders: f.ParameterReaders, Approved: f.Approved}
 }
 
 // Stored is what the sidecar keeps about a stack's exports and imports.

@@ -9,7 +9,7 @@
 //   - A chain is a series of entries of which each starts where the one before it ends.
 //   - A link leads from an earlier address of one resource, along a chain, to the first address that the app has. It is expanded if an entry
 //     names only a construct or a stack around the resource.
-//   - A move is due if the state has a link's source, and the app has only its target. Package migrate decides that, and applies it.
+//   - A move is due if the state has a link's source, and the app has only its target. Package refactoring decides that, and applies it.
 package moves
 
 import (

@@ -122,6 +122,8 @@ type Counts struct {
 	MovedOut int `json:"movedOut,omitempty"`
 	// Outputs counts the changed outputs of a stack in which a deploy has changed no resource. It is omitted otherwise.
 	Outputs int `json:"outputs,omitempty"`
+	// Settings counts the changed settings of such a stack, such as its termination protection.
+	Settings int `json:"settings,omitempty"`
 }
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.

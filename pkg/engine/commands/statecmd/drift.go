@@ -94,7 +94,7 @@ func Drift(ctx context.Context, s *task.Session) error {
 
 // conceal prepares the progress for a save. It masks the report, and encrypts the live text that the caller or a revert still needs.
 func (c *driftCheck) conceal(ctx context.Context) error {
-	whole := c.driftProgress.Report
+	whole := c.driftProgress.Report.WithoutSecrets()
 	masked := whole.Masked()
 	c.driftProgress.Report = masked
 	if c.in.ShowValues && slices.ContainsFunc(masked.Stacks, func(s tasks.DriftStack) bool { return s.Masked }) {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -42,7 +43,7 @@ type revert struct {
 // sealPrevious encrypts the live values of a revert if a report would mask any that the state lacks.
 func (c *driftCheck) sealPrevious(ctx context.Context, r *revert, typeName string) (err error) {
 	for name, live := range r.Update.Previous {
-		if _, masked := drift.MaskText(typeName, name, live); !masked || reflect.DeepEqual(live, r.Update.Desired[name]) {
+		if _, masked := drift.MaskText(typeName, name, live, resourcetype.FreeText); !masked || reflect.DeepEqual(live, r.Update.Desired[name]) {
 			continue
 		}
 		if r.SealedPrevious, err = c.Seal(ctx, r.Update.Previous); err == nil {

@@ -57,13 +57,16 @@ func outdatedOutputs(stored map[string]any, set diff.OutputSet) []string {
 	})
 }
 
-// partialUnlessInForce turns a deploy's success into PARTIAL if it has a warning with the code NotInForce, whether the plan, an operation or
+// partialUnlessInForce turns a run's success into PARTIAL if it has a warning with the code NotInForce, whether the plan, an operation or
 // an earlier step has added it. For a rollback, the code is NotRestored. The first such warning becomes the run's failure.
 func (c *closing) partialUnlessInForce() {
 	h := c.header
-	code, applies := map[runlog.Command]string{runlog.CommandDeploy: codes.NotInForce, runlog.CommandRollback: codes.NotRestored}[h.Command]
+	code := codes.NotInForce
+	if h.Command == runlog.CommandRollback {
+		code = codes.NotRestored
+	}
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Code == code })
-	if !applies || i < 0 || c.result != runlog.ResultSucceeded {
+	if i < 0 || c.result != runlog.ResultSucceeded {
 		return
 	}
 

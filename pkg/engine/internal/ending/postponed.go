@@ -16,8 +16,12 @@ import (
 // only the run shows whether a possible replacement happens.
 
 // reportPostponed adds a warning for the access that a deploy has not removed, which makes its result PARTIAL. It adds another for the
-// old resources that custom resources have left.
+// old resources that custom resources have left, and one for each resource that a reader of an SSM parameter still names.
 func (c *closing) reportPostponed() {
+	for _, warning := range c.file.StillRead {
+		c.report(warning)
+	}
+
 	var access, custom []planner.PendingDeletion
 	for _, d := range c.file.Pending {
 		i := slices.IndexFunc(c.ws.Cleanup, func(old state.OldHalf) bool { return old.LogicalID == d.LogicalID })

@@ -27,6 +27,7 @@ func (c *closing) judge() {
 		t.counts.Unchanged = max(t.counts.Unchanged-c.file.Moves.Unchanged, 0)
 		if t.result == runlog.ResultSucceeded && t.counts == (runlog.Counts{Unchanged: t.counts.Unchanged}) {
 			t.counts.Outputs = c.file.ChangedOutputs
+			t.counts.Settings = c.file.ChangedSettings
 		}
 	}
 	h.Counts = t.counts
@@ -150,6 +151,9 @@ func failureOf(op runlog.Op, file planner.File, onlyStopped bool) *runlog.Failur
 
 	failure := &runlog.Failure{
 		Code: "operation_failed", Summary: subject + " failed", Detail: failureDetail(op.Error), LogicalID: op.LogicalID, Advised: op.Error.Advised,
+	}
+	if op.Code == codes.DataLoss {
+		failure.Code = op.Code
 	}
 	if onlyStopped {
 		failure.Code = codes.Stopped

@@ -16,8 +16,11 @@ import (
 
 // reportUnseen adds the warnings for that to a deploy that has not failed.
 func (c *closing) reportUnseen() {
-	if c.result == runlog.ResultFailed || c.file.FinishesCleanup {
+	if c.result == runlog.ResultFailed {
 		return
+	}
+	if c.file.FinishesCleanup && !c.req.Cleanup {
+		return // The run that has held the cleanup back has reported.
 	}
 
 	// A stack whose cleanup is deferred has two runs. The first makes the changes, and the second decides what stays postponed.

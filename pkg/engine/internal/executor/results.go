@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/keyusers"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
@@ -103,6 +104,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	if before != nil && input.Operation.Action == plan.ActionUpdate {
 		before.AfterUpdate(after)
 		restore.CountUpdate(after)
+		keyusers.RecordEarlier(before, after)
 		if after.Attributes == nil {
 			after.Attributes = before.Attributes
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
@@ -42,9 +43,31 @@ type User struct {
 func Of(stack addrs.StateAddress, logicalID string, r *state.Resource) User {
 	u := User{Version: runstore.Version, Stack: stack, LogicalID: logicalID, Type: r.ResourceType, PhysicalID: r.PhysicalID}
 	if diff.Stateful(r) {
-		u.Keys = KeysOf(stack.StackRef, r.ResolvedProperties())
+		u.Keys = KeysOf(stack.StackRef, Values(r))
 	}
 	return u
+}
+
+// Values returns the values of an entry that may name its keys, including the earlier ones.
+func Values(r *state.Resource) []any {
+	values := []any{r.ResolvedProperties()}
+	for _, name := range r.Extensions.EarlierKeys.Get() {
+		values = append(values, name)
+	}
+	return values
+}
+
+// RecordEarlier notes in the entry after an update the keys that the resource no longer names. AWS does not encrypt existing data again.
+func RecordEarlier(before, after *state.Resource) {
+	if !diff.Stateful(before) && !IsAlias(before) {
+		return
+	}
+
+	current := jsonvalue.Texts(after.ResolvedProperties())
+	earlier := slices.DeleteFunc(jsonvalue.Texts(Values(before)), func(text string) bool {
+		return len(KeysOf(addrs.StackRef{}, text)) == 0 || slices.Contains(current, text)
+	})
+	after.Extensions.EarlierKeys.SetOrClear(collections.SortUnique(earlier), len(earlier) > 0)
 }
 
 // Label names the user in a plan.
@@ -82,6 +105,11 @@ func aliasKey(account, region, alias string) string {
 
 // IsAlias reports whether a resource is the alias of a key.
 func IsAlias(r *state.Resource) bool { return strings.HasPrefix(r.PhysicalID, aliasPrefix) }
+
+// IsKeyOrAlias reports whether data may need a resource to be read or written.
+func IsKeyOrAlias(typeName, physicalID string) bool {
+	return resourcetype.IsEncryptionKey(typeName) || (strings.HasPrefix(physicalID, aliasPrefix) && !resourcetype.IsCustom(typeName))
+}
 
 // Store has the users of all keys.
 type Store struct {

@@ -43,6 +43,8 @@ type deployment struct {
 	drift                   driftCheck
 	// live has crossstack.Forecast.Live of all stacks.
 	live map[string]crossstack.Live
+	// awaited has the paths that awaitForAccess has found, and resent those of resendReferences. Both are sorted.
+	awaited, resent []string
 }
 
 // revision looks at the plans of a round. If it learns something that they did not know, it changes the inputs of the next round, and
@@ -67,7 +69,8 @@ func (planner Planner) Deployment(ctx context.Context, req request.Request) (*De
 	default:
 		d.readsLive = true
 		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).redeployAPIs, (*deployment).shareSlots,
-			(*deployment).leaveOutStaying, (*deployment).shareKeptKeys, (*deployment).checkDrift)
+			(*deployment).leaveOutStaying, (*deployment).shareKeptKeys, (*deployment).awaitForAccess, (*deployment).resendReferences,
+			(*deployment).checkDrift)
 	}
 	if err != nil {
 		return nil, err
@@ -109,6 +112,8 @@ func (d *deployment) plan(ctx context.Context, revisions ...revision) (err error
 	for revised := true; revised; {
 		round := d.req
 		round.Forecast.Live = d.live
+		round.Forecast.Awaited = d.awaited
+		round.Forecast.Resent = d.resent
 		if d.prediction != nil {
 			round.Again = d.prediction.again
 		}

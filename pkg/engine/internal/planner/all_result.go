@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -33,6 +34,8 @@ type Deployment struct {
 
 	// accepted is request.Planned.Accepted for the runs of all stacks.
 	accepted []plan.Consent
+	// created is request.Planned.Created for the runs that need it.
+	created []plan.NewStore
 	// writers is request.Planned.Writers for the runs of all stacks.
 	writers map[string][]string
 	// keptKeys is request.Planned.KeptKeys for the runs of all stacks.
@@ -66,6 +69,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 	if valid && !isPlanRun && !asked.Options.AssetsOnly {
 		result.Request.Slots = d.req.Slots
 		result.accepted = acceptedIn(d.plans)
+		result.created = slices.Concat(d.req.CreatedBefore, planrisk.CreatedBefore(viewsOf(withNested(d.plans))))
 		both.Go(func() error { return d.orderRuns(ctx, result) })
 	}
 	if valid || isPlanRun {
@@ -126,6 +130,9 @@ func (d *Deployment) OwnRequest(i int, runID, root string) (own request.Request,
 		own.Again = nestedStacksToRun(d.Plans[i : i+1])
 		own.Accepted = d.accepted
 		own.Uncompared = uncomparedIn(d.Plans[i : i+1])
+		if slices.ContainsFunc(viewsOf(withNested(d.Plans[i:i+1])), planrisk.MayHideSwitch) {
+			own.Created = d.created
+		}
 	}
 	_, own.DeferCleanup = d.Cleanups[s.ID()]
 	return own, unchanged

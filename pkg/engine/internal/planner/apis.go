@@ -32,6 +32,8 @@ type apiPlan struct {
 	remembering []*Stack
 	// automatic and manual say whether there are stages with and without AutoDeploy.
 	automatic, manual bool
+	// deleted is true if the deployment deletes the API itself.
+	deleted bool
 	// unselected has the deployments in other stacks. It is set only by findUnselected.
 	unselected unselectedDeployments
 }
@@ -169,6 +171,8 @@ func (a *apiPlan) addChange(api resourcetype.API, n node, c diff.Change) {
 	case takesSnapshot(api, c):
 		a.created = append(a.created, n)
 	}
+
+	a.deleted = a.deleted || (c.Type == api.Type && c.Action == diff.ActionDelete && c.Leftover == "" && !c.Retain)
 
 	// No stage serves a deployment whose delete an earlier deploy has postponed.
 	leaves := c.Action == diff.ActionReplace || (c.Action == diff.ActionDelete && c.Leftover == "" && !c.Postponed)

@@ -106,13 +106,13 @@ func familiesBefore(p *Stack, stacks []request.Stack) map[string]bool {
 	return earlier
 }
 
-// planSnapshots reads what the stack's APIs serve, and lets each new deployment of a deployed stack wait for its changed routes.
+// planSnapshots reads what the stack's APIs serve, and lets each new deployment wait for its changed routes.
 func (c *comparison) planSnapshots(context.Context) (err error) {
-	c.plan.file.APIs = c.req.Forecast.APIs[c.stack.Name]
+	c.plan.file.APIs = c.withNewAPIs(c.req.Forecast.APIs[c.stack.Name])
 	if c.plan.snapshots, err = c.working.APISnapshots(c.States.Of(c.stack.State())); err != nil {
 		return err
 	}
-	if c.plan.routeDigests, err = workingstate.RouteDigests(c.working.Persisted, c.working.Masked); err != nil || c.working.Persisted == nil {
+	if c.plan.routeDigests, err = workingstate.RouteDigests(c.working.Persisted, c.working.Masked); err != nil {
 		return err
 	}
 
@@ -145,7 +145,9 @@ func (c *comparison) orderAfterRoutes(api resourcetype.API, id string) {
 // beginAPIs records in the working state what the APIs serve whose routes the run changes.
 func (f File) beginAPIs(ws *workingstate.State) {
 	for _, change := range f.APIs {
-		ws.NoteAPISnapshot(change.API, change.Snapshot)
+		if change.API != "" {
+			ws.NoteAPISnapshot(change.API, change.Snapshot)
+		}
 	}
 }
 

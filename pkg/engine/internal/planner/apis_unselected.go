@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
@@ -21,6 +22,8 @@ import (
 type unselectedDeployments struct {
 	// ids has their physical IDs, and stacks has the names of their outermost stacks.
 	ids, stacks []string
+	// addresses has them as --recreate takes them.
+	addresses []string
 	// denied is true if the states could not be read.
 	denied bool
 }
@@ -29,7 +32,7 @@ type unselectedDeployments struct {
 func (d *deployment) findUnselected(ctx context.Context, apis []*apiPlan) error {
 	byPlace := map[addrs.StackRef][]*apiPlan{}
 	for _, a := range apis {
-		if len(a.deployments) == 0 && !a.deploysItself() && (len(a.routes) > 0 || a.mayLackEarlierRoutes()) {
+		if len(a.deployments) == 0 && !a.deploysItself() && !a.deleted && (len(a.routes) > 0 || a.mayLackEarlierRoutes()) {
 			place := addrs.StackRef{Account: a.account, Region: partition.Region(a.region)}
 			byPlace[place] = append(byPlace[place], a)
 		}
@@ -45,7 +48,7 @@ func (d *deployment) findUnselected(ctx context.Context, apis []*apiPlan) error 
 		for _, a := range apis {
 			a.unselected.denied = denied
 			for i, at := range stacks {
-				a.addUnselected(state.OutermostStack(at.Name), found[i][a.id])
+				a.addUnselected(at.Name, found[i][a.id])
 			}
 		}
 	}
@@ -60,20 +63,21 @@ func (a *apiPlan) mayLackEarlierRoutes() bool {
 	})
 }
 
-// deploymentsAndStages returns those resources of a state by the ID of their API.
-func deploymentsAndStages(rec *state.Record) map[string][]*state.Resource {
-	found := map[string][]*state.Resource{}
-	for _, r := range rec.Resources {
+// deploymentsAndStages returns those resources of a state by the ID of their API, and then by logical ID.
+func deploymentsAndStages(rec *state.Record) map[string]map[string]*state.Resource {
+	found := map[string]map[string]*state.Resource{}
+	for logicalID, r := range rec.Resources {
 		if api, known := resourcetype.APIOf(r.ResourceType); known && (r.ResourceType == api.Deployment || r.ResourceType == api.Stage) {
 			id, _ := r.Properties[api.IDProperty].(string)
-			found[id] = append(found[id], r)
+			found[id] = collections.Merge(found[id], map[string]*state.Resource{logicalID: r})
 		}
 	}
 	return found
 }
 
-func (a *apiPlan) addUnselected(stack string, resources []*state.Resource) {
-	for _, r := range resources {
+func (a *apiPlan) addUnselected(stack string, resources map[string]*state.Resource) {
+	for _, logicalID := range slices.Sorted(maps.Keys(resources)) {
+		r := resources[logicalID]
 		api, _ := resourcetype.APIOf(r.ResourceType)
 		if r.ResourceType == api.Stage {
 			a.addStage(api, r.Properties)
@@ -81,7 +85,8 @@ func (a *apiPlan) addUnselected(stack string, resources []*state.Resource) {
 		}
 
 		a.unselected.ids = append(a.unselected.ids, r.PhysicalID)
-		a.unselected.stacks = append(a.unselected.stacks, stack)
+		a.unselected.stacks = append(a.unselected.stacks, state.OutermostStack(stack))
+		a.unselected.addresses = append(a.unselected.addresses, recreateAddress(stack, logicalID))
 	}
 }
 
@@ -103,4 +108,9 @@ func (a *apiPlan) unselectedWarning(p *Stack) *diag.Diagnostic {
 		Detail:  "a stage serves them only from a new deployment, and you have not selected " + others + ", which has the deployment",
 		Next:    "Deploy " + own + " together with " + others + ". If another app has the deployment, deploy that app with --recreate for it.",
 	}
+}
+
+// recreateAddress returns the value of --recreate for a resource of a stack or a nested stack.
+func recreateAddress(stack, logicalID string) string {
+	return state.OutermostStack(stack) + "/" + ResourceAddress(stack, logicalID)
 }

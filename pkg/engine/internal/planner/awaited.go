@@ -25,7 +25,7 @@ func (c *comparison) awaitInStack(postponed map[string]bool) stability.Decision 
 	// Record is what is deployed. The state that was compared differs from it: there, reused resources have replaced the current ones.
 	c.plan.stability = stability.Stack{
 		Desired: c.result.Desired, Deployed: c.working.Record, Unseen: slices.Sorted(maps.Keys(c.plan.unseen)), Postponed: postponed,
-		HandlerWaits: map[string]bool{}, DropsImports: c.plan.dropsImports, Watch: c.req.Watch,
+		HandlerWaits: map[string]bool{}, DropsImports: c.plan.dropsImports, Watch: c.req.Watch, Iterates: c.req.Watch || c.req.Hotswap,
 	}
 	s := c.plan.stability
 	s.Operations = ops

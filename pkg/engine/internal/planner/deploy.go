@@ -201,7 +201,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		}
 		found = c.schemas.Check(ctx, c.in)
 		c.in.Awaited = c.takenOver()
-		c.in.Again = c.withNewAttributes(c.withMissingOutputs(c.mustRun()))
+		c.in.Again = c.withResent(c.withNewAttributes(c.withMissingOutputs(c.mustRun())))
 		showsChangesAnyway := c.at.displayed && budget.Exceeded(found) == nil
 		if found.HasErrors() && !showsChangesAnyway {
 			c.add(found)

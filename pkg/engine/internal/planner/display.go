@@ -3,6 +3,7 @@ package planner
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -55,7 +56,7 @@ func (p *Stack) display(from *origins, planRun string) {
 	d := runstore.Display{PlanRun: planRun, Outputs: plancheck.Outputs(p.View), Origins: map[string]construct.Origin{}}
 	for i, c := range p.View.Changes {
 		if c.Action != diff.ActionCreate && len(c.Changes) > 0 {
-			d.Changes = append(d.Changes, c)
+			d.Changes = append(d.Changes, p.withoutSecrets(c))
 		}
 		p.View.Changes[i].Origin = from.of(c.LogicalID)
 	}
@@ -71,6 +72,24 @@ func (p *Stack) display(from *origins, planRun string) {
 	}
 	p.View.SecurityGroups = from.securityGroupsIn(p.View.Stack, d.Changes)
 	p.nameRetained()
+}
+
+// shownView returns the plan as it is stored and shown. The planner has judged all risks before, with the literal values.
+func (p *Stack) shownView() plan.StackView {
+	v := p.View
+	v.Changes = slices.Clone(v.Changes)
+	for i, c := range v.Changes {
+		v.Changes[i] = p.withoutSecrets(c)
+	}
+	return v
+}
+
+func (p *Stack) withoutSecrets(c diff.Change) diff.Change {
+	var recorded map[string]any
+	if entry := workingstate.Entry(p.current, c.LogicalID); entry != nil {
+		recorded = entry.Properties
+	}
+	return c.Masked(resourcetype.SecretText, recorded, p.wanted[c.LogicalID])
 }
 
 // securityGroupsIn returns the names of the state's security groups whose IDs are among the values of some changes, by ID.
@@ -117,7 +136,7 @@ func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan
 	err := runstore.Get(ctx, objects, runstore.ViewsKey(runID), &views)
 	var file File
 	if runstore.IsAbsent(err) && runstore.Get(ctx, objects, runstore.PlanKey(runID), &file) == nil && len(file.Display.Changes)+len(file.Display.Outputs) > 0 {
-		return []plan.StackView{{Changes: file.Display.Changes, Outputs: file.Display.Outputs}}, nil
+		return plan.WithoutSecrets([]plan.StackView{{Changes: file.Display.Changes, Outputs: file.Display.Outputs}}), nil
 	}
 	for i, v := range views.Views {
 		id := runstore.StackID(addrs.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})
@@ -126,5 +145,5 @@ func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan
 			views.Views[i].SecurityGroups = names
 		}
 	}
-	return views.Views, err
+	return plan.WithoutSecrets(views.Views), err
 }

@@ -102,6 +102,8 @@ type File struct {
 	Pinned map[string]map[string]string `json:"pinned,omitempty"`
 	// Pending are the deletions that are not due. InUse and Held have parts of it, in the forms that all releases read.
 	Pending []PendingDeletion `json:"pending,omitempty"`
+	// StillRead has the warnings for those of Pending that wait for a reader of an SSM parameter. The run's result reports them.
+	StillRead diag.Diagnostics `json:"stillRead,omitempty"`
 	// Yielding has provider.Request.Yielding for each type.
 	Yielding map[string][]string `json:"yielding,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.
@@ -113,6 +115,8 @@ type File struct {
 	Journaled []string `json:"journaled,omitempty"`
 	// ConsentedDeletes are the deletes that lose data, and that the run has consent for. The sidecar keeps those that the run leaves undone.
 	ConsentedDeletes []state.ConsentedDelete `json:"consentedDeletes,omitempty"`
+	// PossibleLosses have no consent. The run stops before a write that would cause one.
+	PossibleLosses []plan.Loss `json:"possibleLosses,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and
 	// cross-stack reads from before this run.
 	Held   []plan.Operation `json:"held,omitempty"`
@@ -121,6 +125,8 @@ type File struct {
 	Moves request.MoveCounts `json:"moves,omitzero"`
 	// ChangedOutputs counts the outputs that change even if no resource does.
 	ChangedOutputs int `json:"changedOutputs,omitempty"`
+	// ChangedSettings counts the changed settings of the stack itself.
+	ChangedSettings int `json:"changedSettings,omitempty"`
 	// FinishesCleanup is true if the run performs the cleanup that another run of its deployment has held back or deferred.
 	FinishesCleanup bool `json:"finishesCleanup,omitempty"`
 	// Of is the ID of the nested stack's run that this run rolls back.

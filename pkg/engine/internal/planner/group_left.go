@@ -7,7 +7,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // noticeLeft warns of the deployed stacks that were synthesized together with a planned one, under the same context, and that the app no
@@ -35,7 +37,7 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 		case !found[i].Exists || found[i].App.TakenFrom(names):
 			forget[ref] = err == nil
 		case !pruned[ref]:
-			notes = append(notes, leftNote(ref, found[i].Member.Name, req, stackgroup.ReadData(ctx, planner.States, ref)))
+			notes = append(notes, planner.leftNote(ctx, req, plans, ref, found[i]))
 		}
 	}
 	for i, p := range plans {
@@ -48,11 +50,27 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 	return notes
 }
 
-func leftNote(ref addrs.StackRef, group string, req request.Request, data stackgroup.Data) diag.Diagnostic {
+// leftNote returns the warning for a stack that has left the app.
+func (planner Planner) leftNote(ctx context.Context, req request.Request, plans []*Stack, ref addrs.StackRef, left stackgroup.Stored) diag.Diagnostic {
+	note := diag.Diagnostic{
+		Severity: diag.Warning, Code: "stack_left_app", Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
+		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
+	}
+	data := stackgroup.ReadData(ctx, planner.States, ref)
+	requested := req.Options.Group
+	inGroup := left.Member.Name != "" && left.Member.Name == requested.Name
+
+	// A stack that was synthesized together with it is not its successor.
+	strangers := slices.DeleteFunc(slices.Clone(plans), func(p *Stack) bool { return left.App != nil && slices.Contains(left.App.Siblings, p.ref()) })
+	if !inGroup && slices.ContainsFunc(data.Resources(), func(r stackgroup.Resource) bool { return declaresTwin(strangers, r) }) {
+		return note.WithNext(data.Sentence(), " The app declares some of those under the same logical IDs, and does not use their data. ",
+			"If the stack is somebody else's copy, leave it alone. If you have renamed it, docs/renaming.md says how to keep its resources.")
+	}
+
 	// Without --from-state, the address could select a stack of the app whose construct ID is the name of the one that has left.
 	command := diag.Say("run ", diag.Slipway("destroy").On(ref).Flags("--from-state"), ".")
 	wholeApp := len(req.Stacks)+len(req.Skipped) >= len(req.App) // --prune needs it, and the advice must not add a Stage.
-	if requested := req.Options.Group; wholeApp && group != "" && group == requested.Name && !requested.Prune {
+	if wholeApp && inGroup && !requested.Prune {
 		command = diag.Say("deploy with --prune, or ", command)
 	}
 	next := diag.Say("If you no longer need it, ", command)
@@ -61,8 +79,13 @@ func leftNote(ref addrs.StackRef, group string, req request.Request, data stackg
 			" before you deploy. ",
 			"If you no longer need it or its data, ", command)
 	}
-	return diag.Diagnostic{
-		Severity: diag.Warning, Code: "stack_left_app", Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
-		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
-	}.WithNext(data.Sentence(), " ", next)
+	return note.WithNext(data.Sentence(), " ", next)
+}
+
+// declaresTwin reports whether a planned stack declares a store with the logical ID and the type of a deployed one.
+func declaresTwin(plans []*Stack, r stackgroup.Resource) bool {
+	return planrisk.IsStore(r.Entry.ResourceType) && slices.ContainsFunc(withNested(plans), func(p *Stack) bool {
+		declared := p.declared[r.LogicalID]
+		return declared != nil && resourcetype.Canonical(declared.Type) == resourcetype.Canonical(r.Entry.ResourceType)
+	})
 }

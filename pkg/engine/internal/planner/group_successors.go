@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
@@ -13,20 +14,25 @@ import (
 )
 
 // This file sets diff.Change.Predecessor. When a stack is renamed, its stores start empty, and no value has to switch for the app to lose
-// its data: the readers of a store are usually renamed with it.
+// its data: the readers of a store are usually renamed with it. That is a guess, because the other stack may be a colleague's copy. Only a
+// named group makes it a loss.
 
 // markSuccessors marks the new stores of which a stack that has left the app has one with the same logical ID and type. It reads nothing
 // unless a plan creates a store. A stack that can't be read is passed over, and noticeLeft reports it.
 func (d *deployment) markSuccessors(ctx context.Context) {
 	type key struct{ logicalID, typeName string }
-	created := map[key][]*diff.Change{}
+	type newStore struct {
+		plan   *Stack
+		change *diff.Change
+	}
+	created := map[key][]newStore{}
 	var creators []*Stack
 	for _, root := range d.plans {
 		for _, p := range withNested([]*Stack{root}) {
 			for i, c := range p.View.Changes {
 				if c.Action == diff.ActionCreate && !c.Adopted && c.Imported == "" && planrisk.IsStore(c.Type) {
 					k := key{c.LogicalID, resourcetype.Canonical(c.Type)}
-					created[k] = append(created[k], &p.View.Changes[i])
+					created[k] = append(created[k], newStore{p, &p.View.Changes[i]})
 					creators = append(creators, root)
 				}
 			}
@@ -54,7 +60,12 @@ func (d *deployment) markSuccessors(ctx context.Context) {
 		}
 		for _, r := range resources {
 			for _, c := range created[key{r.LogicalID, resourcetype.Canonical(r.Entry.ResourceType)}] {
-				c.Predecessor = ref.Name + r.Nested + "/" + construct.NewOrigin(r.Entry.ConstructPath(), "").Label(r.LogicalID)
+				if c.plan.groupSuccessors[r.LogicalID] {
+					continue
+				}
+				c.change.Predecessor = ref.Name + r.Nested + "/" + construct.NewOrigin(r.Entry.ConstructPath(), "").Label(r.LogicalID)
+				sharesGroup := group.Name != "" && found[i].Member.Name == group.Name
+				c.plan.groupSuccessors = collections.Merge(c.plan.groupSuccessors, map[string]bool{r.LogicalID: sharesGroup})
 			}
 		}
 	}

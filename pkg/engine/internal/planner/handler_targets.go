@@ -42,9 +42,7 @@ func markHandlerTargets(plans []*Stack) {
 				continue
 			}
 			rows := slices.Clone(c.Changes)
-			for _, summary := range targets.losses(p, c, rows[row]) {
-				rows[row].Losses = append(slices.Clip(rows[row].Losses), diff.Loss{Property: property, Summary: summary})
-			}
+			rows[row].Losses = slices.Concat(rows[row].Losses, targets.losses(p, c, rows[row]))
 			p.View.Changes[i].Changes = rows
 		}
 	}
@@ -68,7 +66,7 @@ func (t handlerTargets) add(p *Stack, c diff.Change) {
 }
 
 // losses describes what a change deletes because of a new target.
-func (t handlerTargets) losses(p *Stack, c diff.Change, row diff.PropertyChange) (summaries []string) {
+func (t handlerTargets) losses(p *Stack, c diff.Change, row diff.PropertyChange) (losses []diff.Loss) {
 	desired := p.wanted[c.LogicalID]
 	target, known := row.New.(string)
 	if desired == nil || (c.Action != diff.ActionCreate && (row.Cause != "" || row.Old == target)) {
@@ -76,16 +74,20 @@ func (t handlerTargets) losses(p *Stack, c diff.Change, row diff.PropertyChange)
 	}
 
 	if loss := resourcetype.LossAtOldTarget(c.Type, desired); loss != "" && c.Action == diff.ActionUpdate {
-		summaries = append(summaries, loss)
+		losses = append(losses, diff.Loss{Property: row.Path, Summary: loss})
+	}
+
+	loss, deletes := resourcetype.LossAtNewTarget(c.Type, nil, desired)
+	for _, earlier := range t.earlier[target] {
+		further, deletesMore := resourcetype.LossAtNewTarget(c.Type, earlier, desired)
+		deletes = deletes && deletesMore
+		loss.Guessed = loss.Guessed && further.Guessed
 	}
 	isNew := (known && t.creates(c.Type, target)) || (!known && p.namesNewResource(desired[row.Path]))
-	continues := slices.ContainsFunc(t.earlier[target], func(earlier map[string]any) bool {
-		return resourcetype.LossAtNewTarget(c.Type, earlier, desired) == ""
-	})
-	if loss := resourcetype.LossAtNewTarget(c.Type, nil, desired); loss != "" && !isNew && !continues {
-		summaries = append(summaries, loss)
+	if deletes && !isNew {
+		losses = append(losses, diff.Loss(loss))
 	}
-	return summaries
+	return losses
 }
 
 // creates reports whether the deployment creates the target of a handler.

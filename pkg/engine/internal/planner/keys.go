@@ -11,13 +11,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
-	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
 // Data that stays in AWS, as a retained resource or as a final snapshot, can't be read without its encryption key. So a plan that would
-// delete that key retains it. A stack's plan finds its own pairs. The deployment finds those between stacks and nested stacks, and passes
+// delete that key retains it, and also an earlier key of the data, and an alias that the data names.
+// A stack's plan finds its own pairs. The deployment finds those between stacks and nested stacks, and passes
 // them on in request.Planned.KeptKeys, because the data's state may be gone by the time that the key's stack runs. Package keyusers has the
 // data that earlier runs have left.
 
@@ -84,15 +84,17 @@ func (c *planning) earlierUser(ctx context.Context, names []string) (string, err
 	return users[0].Label(), nil
 }
 
-func (d keptData) usesKey(names []string) bool { return physical.Mentions(d.entry.Properties, names) }
+func (d keptData) usesKey(names []string) bool {
+	return physical.Mentions(keyusers.Values(d.entry), names)
+}
 
-// deletedKey returns the entry of the encryption key that a change deletes, or nil. A preview deletes its own keys together with its data.
+// deletedKey returns the entry of the encryption key or the alias that a change deletes, or nil. A preview deletes its own keys together with its data.
 func (c *planning) deletedKey(change diff.Change) *state.Resource {
 	if change.Retain || (change.Action != diff.ActionDelete && change.Action != diff.ActionReplace) {
 		return nil
 	}
 	key := c.leaving(change).Resource
-	if key == nil || !resourcetype.IsEncryptionKey(key.ResourceType) || c.working.Group.Disposable(stackgroup.KeyOf(key)) {
+	if key == nil || !keyusers.IsKeyOrAlias(key.ResourceType, key.PhysicalID) || c.working.Group.Disposable(stackgroup.KeyOf(key)) {
 		return nil
 	}
 	return key
@@ -129,10 +131,14 @@ func (c *planning) leavesSnapshot(change diff.Change) bool {
 
 // keyNames returns the names by which a resource can refer to a key, including the aliases in the key's stack.
 func keyNames(rec *state.Record, key *state.Resource) []string {
+	if keyusers.IsAlias(key) {
+		return []string{key.PhysicalID}
+	}
+
 	own := physical.Names(key)
 	names := slices.Clone(own)
 	for _, r := range rec.Resources {
-		if keyusers.IsAlias(r) && physical.Mentions(r.Properties, own) {
+		if keyusers.IsAlias(r) && physical.Mentions(keyusers.Values(r), own) {
 			names = append(names, r.PhysicalID)
 		}
 	}
@@ -144,7 +150,7 @@ func keyNames(rec *state.Record, key *state.Resource) []string {
 func (p *Stack) releaseKeptKeys() {
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
-		if p.keys.kept[op.PhysicalID] != "" && isCleanup(*op) && resourcetype.IsEncryptionKey(op.Type) {
+		if p.keys.kept[op.PhysicalID] != "" && isCleanup(*op) && keyusers.IsKeyOrAlias(op.Type, op.PhysicalID) {
 			op.Action = plan.ActionForget
 			op.Retain = true
 		}

@@ -132,7 +132,9 @@ func (planner Planner) withoutStoredConsent(
 func acceptedIn(plans []*Stack) (consents []plan.Consent) {
 	for _, p := range withNested(plans) {
 		for _, loss := range p.View.Losses {
-			consents = append(consents, plan.Consent{Stack: p.ref(), LogicalID: loss.LogicalID, PhysicalID: loss.PhysicalID})
+			if loss.Allowed || !loss.Possible {
+				consents = append(consents, plan.Consent{Stack: p.ref(), LogicalID: loss.LogicalID, PhysicalID: loss.PhysicalID})
+			}
 		}
 		for _, c := range p.View.Changes {
 			// The evidence for an exemption is gone once the resource has been replaced, and its cleanup may be another run.

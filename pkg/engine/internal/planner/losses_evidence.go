@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -24,13 +25,18 @@ type lossEvidence struct {
 	consentedEarlier []state.ConsentedDelete
 	// awaitingReaders are the deletes that the view lacks, because they wait for stacks outside the deployment.
 	awaitingReaders []diff.Change
-	// leftStores has the stores that the stack's resources switch away from, by diff.Switch.FromID.
-	leftStores map[string]*plan.Store
+	// switchEnds has the two stores of each switch of the stack's resources, by keyOfSwitch.
+	switchEnds map[string]storeSwitch
+	// groupSuccessors has the logical IDs of the new stores whose predecessor is in a stack of the deploy's named group.
+	groupSuccessors map[string]bool
 	// switchedFrom has the logical IDs of the stack's own stores that its family switches away from, while it removes or replaces them.
 	switchedFrom map[string]bool
 	// deletesOutside has the logical IDs of the resources that are known to delete data outside their preview.
 	deletesOutside map[string]bool
 }
+
+// keyOfSwitch identifies a switch by its stores.
+func keyOfSwitch(s diff.Switch) string { return strings.Join([]string{s.FromID, s.To, s.ToID}, "\n") }
 
 func storedEvidence(ws *workingstate.State) lossEvidence {
 	return lossEvidence{member: ws.Group, consentedEarlier: ws.ConsentedDeletes()}
@@ -60,8 +66,10 @@ func (f lossFinder) mark(p *Stack) {
 func (f lossFinder) evidence(p *Stack, c diff.Change) planrisk.Evidence {
 	entry := workingstate.Entry(p.current, c.LogicalID)
 	e := planrisk.Evidence{
-		PhysicalID: p.physicalID(c), ConstructPath: entry.ConstructPath(), GuessesOutside: !p.deletesOutside[c.LogicalID], Left: p.leftStores,
-		Emptied: f.emptiedBy(p, c, entry),
+		PhysicalID: p.physicalID(c), ConstructPath: entry.ConstructPath(), GuessesOutside: !p.deletesOutside[c.LogicalID],
+		Emptied: f.emptiedBy(p, c, entry), SharesGroup: p.groupSuccessors[c.LogicalID],
+		KeepsLogsLong: entry != nil && resourcetype.KeepsLogsLong(entry.ResourceType, entry.ResolvedProperties()),
+		OfSwitch:      func(s diff.Switch) planrisk.SwitchEvidence { return f.ofSwitch(p, s) },
 	}
 
 	e.Disposable = p.member.Disposable(stackgroup.Key(cmp.Or(c.OldType, c.Type), e.PhysicalID))
@@ -73,19 +81,62 @@ func (f lossFinder) evidence(p *Stack, c diff.Change) planrisk.Evidence {
 		if f.renames != nil {
 			e.Instead = f.renames()[placedResource{p.View.Account, p.View.Region, p.resourceOf(c).String()}]
 		}
-		e.Succeeded = e.Instead != nil || p.switchedFrom[c.LogicalID] || f.createsSuccessor(p, c)
+		e.Succeeded = e.Instead != nil || p.switchedFrom[c.LogicalID] || (planrisk.IsStore(c.Type) && createsSuccessor(f.plans, p, c))
 	}
 	return e
 }
 
-// createsSuccessor reports whether a new store is likely to take the place of a removed one. It has the same type, and is in the same
-// family of stacks, or else has the same logical ID in the same account and region.
-func (f lossFinder) createsSuccessor(p *Stack, removed diff.Change) bool {
-	if !planrisk.IsStore(removed.Type) {
-		return false
-	}
+// ofSwitch says what the deployment does with the two stores of a switch.
+func (f lossFinder) ofSwitch(reader *Stack, s diff.Switch) planrisk.SwitchEvidence {
+	ends := reader.switchEnds[keyOfSwitch(s)]
+	e := planrisk.SwitchEvidence{Left: ends.from.inPlan()}
 
-	return slices.ContainsFunc(f.plans, func(other *Stack) bool {
+	// The replacement of a store is judged at its own write, if it is not certain.
+	isCreated := s.ToID == "" && !s.Restored && !ends.to.uncertain
+	e.ToEmpty = isCreated || (ends.to.entry != nil && f.hasCreated(ends.to, reader))
+
+	owner := slices.IndexFunc(f.plans, func(p *Stack) bool { return p.ref() == ends.from.stack })
+	if owner < 0 {
+		return e
+	}
+	changes := slices.Concat(f.plans[owner].View.Changes, f.plans[owner].awaitingReaders)
+	for _, c := range changes {
+		if c.LogicalID != ends.from.logicalID || c.Leftover != "" || c.HeldBy != "" {
+			continue
+		}
+		replaced := diff.CertaintyOf(changes).Replaces(c)
+		e.Removed = replaced || c.Action == diff.ActionDelete
+		e.Destroyed = replaced || (e.Removed && !c.Retain)
+	}
+	return e
+}
+
+// hasCreated reports whether an existing store is new: an earlier run of the deployment has created it, or a deployment that this one continues.
+func (f lossFinder) hasCreated(s store, reader *Stack) bool {
+	return slices.ContainsFunc(slices.Concat(f.req.CreatedBefore, f.req.Created), func(created plan.NewStore) bool {
+		if created.LogicalID != "" {
+			return created == plan.NewStore{Stack: s.stack, LogicalID: s.logicalID}
+		}
+		within := s.stack.Name == created.Stack.Name || strings.HasPrefix(s.stack.Name, state.NestedStackName(created.Stack.Name, ""))
+		return within && environmentOf(s.stack) == environmentOf(created.Stack) && s.stack != reader.ref()
+	})
+}
+
+// markSucceeded sets diff.Change.HasSuccessor in some plans, which include those of the nested stacks.
+func markSucceeded(plans []*Stack) {
+	for _, p := range plans {
+		for i, c := range p.View.Changes {
+			if c.Action == diff.ActionDelete && c.Leftover == "" && resourcetype.SuccessorRisk(c.Type) != "" {
+				p.View.Changes[i].HasSuccessor = c.HasSuccessor || createsSuccessor(plans, p, c)
+			}
+		}
+	}
+}
+
+// createsSuccessor reports whether a new resource is likely to take the place of one that p removes. It has the same type, and is in the
+// same family of stacks, or else has the same logical ID in the same account and region.
+func createsSuccessor(plans []*Stack, p *Stack, removed diff.Change) bool {
+	return slices.ContainsFunc(plans, func(other *Stack) bool {
 		sameFamily := other.outermost() == p.outermost()
 		return environmentOf(other.ref()) == environmentOf(p.ref()) && slices.ContainsFunc(other.View.Changes, func(c diff.Change) bool {
 			sameType := resourcetype.Canonical(c.Type) == resourcetype.Canonical(removed.Type)

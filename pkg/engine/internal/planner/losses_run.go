@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -37,6 +38,7 @@ func (c *planning) findOwnLosses(ctx context.Context) error {
 		return err
 	}
 
+	markSucceeded([]*Stack{c.plan})
 	if c.wasUncompared() {
 		c.markForeignLosses(ctx)
 	}
@@ -152,11 +154,19 @@ func (c *planning) checkOwnLosses(ctx context.Context) (diag.Diagnostics, error)
 	return planrisk.Refusal(losses), nil
 }
 
+// possibleLosses returns File.PossibleLosses for the plan of a stack's own run, which has passed checkOwnLosses.
+func (c *planning) possibleLosses(ctx context.Context) ([]plan.Loss, error) {
+	losses, _, err := c.withoutStoredConsent(ctx, c.req, planrisk.Possible([]plan.StackView{c.plan.View}))
+	return collections.Map(losses, func(l planrisk.StackLoss) plan.Loss { return l.Loss }), err
+}
+
 // consentedDeletes returns File.ConsentedDeletes for the plan of a stack's own run, which has passed checkOwnLosses.
 func (p *Stack) consentedDeletes(req request.Request) (deletes []state.ConsentedDelete) {
 	consents := slices.Clone(req.Accepted)
 	for _, loss := range p.View.Losses {
-		consents = append(consents, plan.Consent{Stack: p.ref(), LogicalID: loss.LogicalID, PhysicalID: loss.PhysicalID})
+		if !slices.ContainsFunc(p.file.PossibleLosses, func(l plan.Loss) bool { return l.LogicalID == loss.LogicalID }) {
+			consents = append(consents, plan.Consent{Stack: p.ref(), LogicalID: loss.LogicalID, PhysicalID: loss.PhysicalID})
+		}
 	}
 	if len(consents) == 0 {
 		return nil

@@ -76,6 +76,13 @@ func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver
 			return !isCleanup(op) || !removes || !importer.Export.Protects(crossstack.Path(c.stack.Name, op.LogicalID))
 		}))
 	}
+	readers, err := c.heldByParameterReaders(ctx)
+	if err != nil {
+		return err
+	}
+	for _, stack := range slices.Sorted(maps.Keys(readers)) {
+		add(User{stillImports, stack}, readers[stack])
+	}
 	postponed := file.postpone(func(op plan.Operation) []User { return users[op.ID] })
 	if err := c.markAccess(ctx, postponed); err != nil {
 		return err

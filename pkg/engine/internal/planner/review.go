@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
@@ -21,6 +22,11 @@ import (
 func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error {
 	if d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() {
 		if err := d.acrossStacks(ctx); err != nil {
+			return err
+		}
+	}
+	if d.at.command == runlog.CommandDestroy && !d.diags.HasErrors() {
+		if err := d.forecastAPIs(ctx); err != nil {
 			return err
 		}
 	}
@@ -81,6 +87,8 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
 		plans[i].Forecast.Redeployed = d.redeployed[familyID(s.StackRef)]
 		plans[i].Forecast.Approved = isApproved(req, s)
+		plans[i].Forecast.Awaited = pathsIn(s, d.awaited)
+		plans[i].Forecast.Resent = pathsIn(s, d.resent)
 		for _, p := range withNested(plans[i : i+1]) {
 			plans[i].Forecast.Written = append(plans[i].Forecast.Written, p.file.Facts.WrittenSSM()...)
 		}
@@ -97,7 +105,11 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 			d.showPredicted(p, expected)
 		}
 	}
+	if err := d.findParameterReaders(ctx); err != nil {
+		return err
+	}
 	markHandlerTargets(all)
+	markSucceeded(all)
 	if err := d.markSwitches(ctx, d.references()); err != nil {
 		return err
 	}
@@ -111,6 +123,11 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 	}
 	d.runNestedForPaths()
 	return nil
+}
+
+// pathsIn returns those of some paths that are in a stack or its nested stacks.
+func pathsIn(s request.Stack, paths []string) []string {
+	return slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return state.OutermostStack(path) != s.Name })
 }
 
 // reviewValid judges the plans of a deployment in which every stack could be planned.

@@ -170,7 +170,7 @@ var (
 	ofPlans = phase[*deployment]{
 		{code: codes.DataDeleted, in: rollback | inDeployment | outermost, judge: (*deployment).checkStoresReturnedTo},
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
-		{code: "api_not_deployed", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfUnservedRoutes)},
+		{code: codeAPINotDeployed, in: deploy | destroy | inDeployment | outermost, judge: pure((*deployment).warnOfUnservedRoutes)},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},
 		{code: "move_not_due", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkNearMisses)},
 		{code: "stack_has_predecessor", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfPredecessors)},

@@ -62,6 +62,9 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 	diags = append(diags, violations...)
 	if !diags.HasErrors() {
 		p.file.Claims = p.claims(req)
+		if p.file.PossibleLosses, err = own.possibleLosses(ctx); err != nil {
+			return File{}, nil, err
+		}
 		p.file.ConsentedDeletes = p.consentedDeletes(req)
 		if err := p.file.Facts.Seal(ctx, planner.Sealing.Vault, req.VaultRun()); err != nil {
 			return File{}, nil, err

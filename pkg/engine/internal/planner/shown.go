@@ -30,7 +30,7 @@ func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 		views.Bindings[runstore.StackID(req.Stacks[i].StackRef)] = root.Binding
 		maps.Copy(views.Live, root.Forecast.Live)
 		for _, p := range append([]*Stack{root}, root.Children...) {
-			views.Views = append(views.Views, p.View)
+			views.Views = append(views.Views, p.shownView())
 			if p.outside != nil {
 				views.Outside[runstore.StackID(p.ref())] = p.outside
 			}

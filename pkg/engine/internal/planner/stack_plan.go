@@ -54,6 +54,9 @@ func (planner Planner) planStack(
 	switch at.command {
 	case runlog.CommandDestroy:
 		err = c.planDestroy(ctx)
+		if !at.nested {
+			c.plan.file.APIs = req.Forecast.APIs[s.Name]
+		}
 	case runlog.CommandRollback:
 		err = c.planRollback(ctx, from)
 	default:
@@ -169,6 +172,7 @@ func (c *planning) planDeploy(ctx context.Context, from *origins) error {
 	p.revisions.next = nextRevisionsIn(compared.result, compared.in.Record, nil)
 	from.template = compared.template
 	p.findMissingPaths(from)
+	c.showSettings()
 	return errors.Join(c.judge(ctx, ofDeletes), ofParameters.judge(ctx, c.at, compared, &c.notes), c.compareWithStored(ctx))
 }
 

@@ -44,6 +44,8 @@ type store struct {
 	custom bool
 	// restored is true if the deploy creates the store from a snapshot or another database.
 	restored bool
+	// uncertain is true if the deploy creates the store only if a replacement turns out to be necessary.
+	uncertain bool
 	// cluster is the cluster that keeps the data of a database instance, if it is known.
 	cluster string
 }
@@ -413,6 +415,7 @@ func (p *Stack) plannedStore(id, typeName string) store {
 		return existingStore(p.ref(), id, entry)
 	}
 	created := store{stack: p.ref(), logicalID: id, typeName: typeName, label: p.View.Stack + "/" + change.Label(id), name: crossstack.Path(p.View.Stack, id)}
+	created.uncertain = change.Speculative && change.Action == diff.ActionReplace && !diff.CertaintyOf(p.View.Changes).Replaces(change)
 	created.restored = planrisk.RestoredFrom(change) != ""
 	created.cluster = resourcetype.ClusterOf(typeName, p.wanted[id])
 	if names := givenNames(p.file.Facts.Types, typeName, p.wanted[id]); len(names) > 0 {

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -180,13 +179,16 @@ func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []d
 		if assetStorage().MatchString(s.from.physicalID) || s.from.sharesCluster(s.to) {
 			continue
 		}
-		one := diff.Switch{From: s.from.label, FromID: s.from.physicalID, To: s.to.label, ToID: s.to.physicalID, Restored: s.to.restored}
+		one := diff.Switch{
+			From: s.from.label, FromID: resourcetype.WithoutCredentials(s.from.physicalID),
+			To: s.to.label, ToID: resourcetype.WithoutCredentials(s.to.physicalID), Restored: s.to.restored,
+		}
 		if !slices.ContainsFunc(switches, func(other diff.Switch) bool {
 			return other.From == one.From && other.To == one.To && other.ToID == one.ToID
 		}) {
 			one.Property = s.property
 			switches = append(switches, one)
-			reader.leftStores = collections.Merge(reader.leftStores, map[string]*plan.Store{one.FromID: s.from.inPlan()})
+			reader.switchEnds = collections.Merge(reader.switchEnds, map[string]storeSwitch{keyOfSwitch(one): s})
 		}
 	}
 	return switches

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // Importer is a stack of the deployment that uses something which another one changes or deletes.
@@ -25,12 +26,15 @@ type ExportExchange struct {
 	Retires bool
 	// Rechecks is true if a deletion depends on whether an imported export changes, which only the deploy can tell.
 	Rechecks bool
+	// MayWaitFor is set if the cleanup gives up something that is worth a wait. It reports whether the cleanup can come after the stack at
+	// an index, which it can't if that stack needs a name or a slot that the cleanup frees.
+	MayWaitFor func(dependent int) bool
 }
 
 // OrderByExports adds the dependencies that references between stacks require, whether or not the app declares them. A stack is deployed
 // after the stacks that it reads from, and before a stack that drops an export which it stops importing. If the importer has to be deployed
 // later, the producer's cleanup waits for it instead. cleanups lists, by the producer's ID, the stacks that must be deployed before its
-// cleanup.
+// cleanup. Those are all stacks that depend on it, because they may use its resources through SSM or by name.
 func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []request.Stack, cleanups map[string][]string) {
 	stacks = slices.Clone(stacks)
 	readers := map[string][]string{}
@@ -57,7 +61,41 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 			cleanups[id] = slices.Compact(slices.Sorted(slices.Values(readers[id])))
 		}
 	}
+
+	for k, p := range plans {
+		if p.MayWaitFor == nil {
+			continue
+		}
+		dependents := dependentsOf(stacks, k)
+		if len(dependents) == 0 || slices.ContainsFunc(dependents, func(i int) bool { return !p.MayWaitFor(i) }) {
+			continue
+		}
+		id := stacks[k].ID()
+		cleanups[id] = collections.SortUnique(append(cleanups[id], collections.Map(dependents, func(i int) string { return stacks[i].ID() })...))
+	}
 	return stacks, cleanups
+}
+
+// dependentsOf returns the indexes of the stacks that are deployed, and that depend on stacks[k] directly or not.
+func dependentsOf(stacks []request.Stack, k int) (dependents []int) {
+	direct := map[string][]int{}
+	for i, s := range stacks {
+		for _, id := range s.DependsOn {
+			direct[id] = append(direct[id], i)
+		}
+	}
+
+	found := map[int]bool{k: true}
+	for open := []int{k}; len(open) > 0; open = open[1:] {
+		for _, i := range direct[stacks[open[0]].ID()] {
+			if !found[i] && !stacks[i].Part.Pruned {
+				found[i] = true
+				open = append(open, i)
+				dependents = append(dependents, i)
+			}
+		}
+	}
+	return dependents
 }
 
 // ReadersFirst adds dependencies so that a reader is destroyed before its producer, whether or not the app declares them. In a cycle the

@@ -140,7 +140,13 @@ func (s *StackTurn) failUnresolvable(ctx context.Context, planned plan.Operation
 	if _, err := runstore.AsDiagnostics(cause); err != nil {
 		return err
 	}
-	return s.failUnsent(ctx, planned, "", budget.Message(diag.From(cause)))
+
+	code := ""
+	if codes.InError(cause, codes.DataLoss) {
+		code = codes.DataLoss
+		s.reportLoss(diag.From(cause)[0])
+	}
+	return s.failUnsent(ctx, planned, code, budget.Message(diag.From(cause)))
 }
 
 // failUnsent fails an operation before any request to AWS. code is from package codes, or is empty.

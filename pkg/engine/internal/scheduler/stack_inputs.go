@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
@@ -210,7 +211,8 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	}
 	lacksAttributes := ownstack.LacksAttributes(t, before, in.WantAttributes) || workingstate.LacksAttributes(in.Schema, before, in.WantAttributes)
 	mayWrite := !planned.Speculative || !provider.IsCustom(planned.Type) // An Update of a handler may have effects, so the plan must show it.
-	if in.Operation.Action == plan.ActionRecord && (lacksAttributes || (mayWrite && s.places.HasPlaintext(before, marks))) {
+	isResent := slices.Contains(s.Request.Forecast.Resent, crossstack.Path(s.Header.Stack.Name, planned.LogicalID))
+	if in.Operation.Action == plan.ActionRecord && (lacksAttributes || isResent || (mayWrite && s.places.HasPlaintext(before, marks))) {
 		in.Operation.Action = plan.ActionUpdate
 	}
 	if err := s.resendStale(ctx, planned, &in, before); err != nil {
@@ -228,6 +230,9 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		return in, err
 	}
 	if err := s.places.MissingAtStart(in.Operation, marks, before, compared).Err(); err != nil {
+		return in, err
+	}
+	if err := s.checkPossibleLosses(planned, in.Operation, before, compared); err != nil {
 		return in, err
 	}
 	s.addLive(&in, before)

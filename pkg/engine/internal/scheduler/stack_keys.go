@@ -28,10 +28,10 @@ func (s *StackTurn) concernsKeys(r *state.Resource) bool {
 	return resourcetype.IsEncryptionKey(r.ResourceType) || keyusers.IsAlias(r) || len(keyusers.Of(s.Header.State(), "", r).Keys) > 0
 }
 
-// keepNeededKey ends the delete of a key without a request if kept data needs the key, and reports whether it did. The plan has usually
+// keepNeededKey ends the delete of a key or an alias without a request if kept data needs it, and reports whether it did. The plan has usually
 // retained such a key already. It can't for an automatic rollback, or if another command has retained the data since.
 func (s *StackTurn) keepNeededKey(ctx context.Context, planned plan.Operation, key *state.Resource) (bool, error) {
-	if !resourcetype.IsEncryptionKey(key.ResourceType) || s.Request.Options.DeleteRetained || s.working.Group.Disposable(stackgroup.KeyOf(key)) {
+	if !keyusers.IsKeyOrAlias(key.ResourceType, key.PhysicalID) || s.Request.Options.DeleteRetained || s.working.Group.Disposable(stackgroup.KeyOf(key)) {
 		return false, nil
 	}
 
@@ -43,8 +43,15 @@ func (s *StackTurn) keepNeededKey(ctx context.Context, planned plan.Operation, k
 		}
 		user = users[0].Label()
 	}
-	return true, s.keep(ctx, planned, key, key.ResourceType+" "+key.PhysicalID+" stays in AWS, because the data that is kept of "+user+
-		" needs this key; delete the key in KMS when you no longer need that data")
+
+	need := " needs this key; delete the key in KMS when you no longer need that data"
+	if keyusers.IsAlias(key) {
+		if err := s.passOnUsers(ctx, key); err != nil {
+			return false, err
+		}
+		need = " names its key by this alias"
+	}
+	return true, s.keep(ctx, planned, key, key.ResourceType+" "+key.PhysicalID+" stays in AWS, because the data that is kept of "+user+need)
 }
 
 // recordRemoval updates the users of keys before a resource is deleted or retained.
@@ -127,7 +134,7 @@ func (s *StackTurn) withTargets(keys []string, rec *state.Record) []string {
 			continue
 		}
 		if alias := keyusers.KeysOf(s.Header.Stack, r.PhysicalID); len(alias) > 0 && slices.Contains(keys, alias[0]) {
-			all = append(all, keyusers.KeysOf(s.Header.Stack, r.ResolvedProperties())...)
+			all = append(all, keyusers.KeysOf(s.Header.Stack, keyusers.Values(r))...)
 		}
 	}
 	return collections.SortUnique(all)
@@ -141,7 +148,7 @@ func (s *StackTurn) passOnUsers(ctx context.Context, alias *state.Resource) erro
 	}
 
 	for _, user := range users {
-		if err := s.keyUsers().Add(ctx, user, keyusers.KeysOf(s.Header.Stack, alias.ResolvedProperties())); err != nil {
+		if err := s.keyUsers().Add(ctx, user, keyusers.KeysOf(s.Header.Stack, keyusers.Values(alias))); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -20,7 +22,7 @@ type redactingProvider struct {
 	redactor    *secret.Redactor
 	expressions map[string]any
 	named       map[string]string
-	// hide names the top-level properties and attributes that are redacted completely when they are read back.
+	// hide names the top-level properties and attributes that may echo a secret which can't be found by its value.
 	hide   map[string]bool
 	before earlier
 	// typeName is that of the resource.
@@ -88,13 +90,23 @@ func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	return p
 }
 
-// read redacts properties or attributes that the provider has read from AWS.
+// read redacts properties or attributes that the provider has read from AWS. In those that may echo a secret, only the values stay that the
+// request has in clear text, so that they can still be checked for drift.
 func (m redactingProvider) read(v map[string]any) map[string]any {
 	out := m.object(v)
 	for name := range m.hide {
-		if value, ok := out[name]; ok {
-			out[name] = secret.Masked(value)
+		value, ok := out[name]
+		if !ok {
+			continue
 		}
+
+		sent := collections.Set(jsonvalue.Texts(m.expressions[name]))
+		out[name] = secret.Leaves(value, func(leaf any) any {
+			if text, isText := leaf.(string); isText && sent[text] {
+				return leaf
+			}
+			return secret.Masked(leaf)
+		})
 	}
 	return out
 }

@@ -7,8 +7,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
@@ -103,13 +103,17 @@ func wordRune(r rune) bool { return r != utf8.RuneError && (unicode.IsLetter(r) 
 // RedactPasswords is RedactQuoted for the properties that are secrets although the template has them in clear text.
 func RedactPasswords(perr *provider.Error, t *schema.Type, properties ...map[string]any) *provider.Error {
 	var passwords []any
+	collect := resourcetype.Masker{From: resourcetype.SecretText, Mask: func(_ []string, text string) string {
+		passwords = append(passwords, text)
+		return text
+	}}
+
+	var at resourcetype.Place
+	if t != nil {
+		at.Type = t.Name
+	}
 	for _, p := range properties {
-		EachText(p, nil, func(at jsonvalue.Path, text string) {
-			named := func(suffix string) bool { return strings.HasSuffix(at[len(at)-1], suffix) }
-			if slices.ContainsFunc([]string{"Password", "Secret", "SecretString", "Token", "PrivateKey"}, named) {
-				passwords = append(passwords, text)
-			}
-		})
+		collect.Value(at, p)
 	}
 	return RedactQuoted(perr, t, map[string]any{"": passwords})
 }

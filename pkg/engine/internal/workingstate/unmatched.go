@@ -16,12 +16,14 @@ func LastGiven(gen state.Generation) state.Generation {
 }
 
 // Inherit sets the generation of a state that the sidecar does not describe, such as one that cdkd wrote or that was copied back by hand.
-// Without it the parameters would return to their defaults. account is that of the stack.
+// Without it the parameters would return to their defaults. It ends the consent to earlier deletes. account is that of the stack.
 func (ws *State) Inherit(account string) {
 	last := ws.Sidecar.Next
 	if last.StateDigest == "" {
 		return // Slipway has never saved this stack's state
 	}
+	ws.Sidecar.Extensions.ConsentedDeletes.SetOrClear(nil, false) // The other tool may have put those resources to use again.
+
 	gen := LastGiven(last)
 	gen.Account = cmp.Or(gen.Account, account)
 	if ws.Persisted == nil || !state.HasInstanceStackID(ws.Persisted.Version) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"path"
+	"strconv"
 	"strings"
 	"time"
 
@@ -175,6 +176,22 @@ func tasksFail(deployment mapped.Doc) bool {
 	return failed >= repeatedFailures && running < mapped.Int(deployment, "desiredCount")
 }
 
+// patience is how long a deploy waits for an ECS deployment whose tasks keep failing, and that makes no progress. Without a circuit breaker,
+// ECS would start new tasks forever.
+const patience = 10 * time.Minute
+
+// isStuck reports whether an ECS deployment has failed repeatedly, and has not reached a higher number of running tasks for too long.
+func isStuck(c *mapped.Call, deployment mapped.Doc) bool {
+	most, _ := strconv.Atoi(c.Noted("mostRunning"))
+	if running := int(mapped.Int(deployment, "runningCount")); running > most {
+		c.Note("mostRunning", strconv.Itoa(running))
+		c.Note("progress", "")
+	}
+
+	stalled := c.Since("progress") >= patience
+	return stalled && mapped.Int(deployment, "failedTasks") >= repeatedFailures && tasksFail(deployment)
+}
+
 // level reports how far the ECS deployment that this operation started has stabilized. Checking the service is not enough, because the
 // service also reaches a steady state after the circuit breaker rolls a deployment back.
 func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (sdk.Level, error) {
@@ -195,6 +212,8 @@ func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (sdk.Level, err
 	switch {
 	case state == "FAILED", own == nil && c.Since("unlisted") > time.Minute:
 		return sdk.NotYet, sdk.Broken("the deployment of the service has failed, or another has taken its place", new(mapped.Text(own, "rolloutStateReason")))
+	case own != nil && !c.Undoing && isStuck(c, own):
+		return sdk.NotYet, sdk.Broken("the tasks of the service keep failing, and its deployment has made no progress for ten minutes", new(tasksOf(own)))
 	case state == "COMPLETED", own != nil && state == "" && len(mapped.List(described, "deployments")) == 1:
 		if mapped.Int(own, "runningCount") >= mapped.Int(own, "desiredCount") {
 			return sdk.Settled, nil
