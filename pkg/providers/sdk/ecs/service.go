@@ -183,7 +183,7 @@ const patience = 10 * time.Minute
 // isStuck reports whether an ECS deployment has failed repeatedly, and has not reached a higher number of running tasks for too long.
 func isStuck(c *mapped.Call, deployment mapped.Doc) bool {
 	most, _ := strconv.Atoi(c.Noted("mostRunning"))
-	if running := int(mapped.Int(deployment, "runningCount")); running > most {
+	if running := mapped.Int(deployment, "runningCount"); running > most {
 		c.Note("mostRunning", strconv.Itoa(running))
 		c.Note("progress", "")
 	}
