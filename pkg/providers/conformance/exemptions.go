@@ -30,6 +30,7 @@ var exemptions = append(collections.Map(resourcetype.Resends, func(r resourcetyp
 }), otherExemptions...)
 
 var otherExemptions = []exemption{
+	{onlyWhatChanged, "SQS::Queue", "SqsManagedSseEnabled", "A KMS key turns it off, so a queue that loses its key would have no encryption."},
 	{onlyWhatChanged, "StepFunctions::StateMachine", "DefinitionSubstitutions", "They are a part of the definition, which is sent whole."},
 	{changesApplied, "StepFunctions::StateMachine", "DefinitionS3Location", "A read does not download the object to compare the definition with it."},
 
