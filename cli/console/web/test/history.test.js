@@ -155,13 +155,13 @@ test("the drift of a stack follows the checks of deploys, and what later runs wr
     await page.getByRole("searchbox").fill("drifted");
     await page.locator(".stacks").getByRole("link", { name: "1 drifted" }).click();
 
-    // A rollback restores the live value. The next deploy overwrites it for good.
+    // A rollback restores the live value. The next deploy may leave it in place too, so only a check ends the finding.
     deploy(version(3, 10, failing("Jobs")), "", 1);
     await page.getByText("Its changes were rolled back").waitFor();
     assert.match(await panel.innerText(), /DelaySeconds.*VisibilityTimeout/s);
     deploy(version(3, 10));
-    await panel.getByText("DelaySeconds").waitFor({ state: "detached" });
-    assert.match(await panel.innerText(), /VisibilityTimeout\s+10\s+20/);
+    await page.getByText("Its changes were rolled back").waitFor({ state: "detached" });
+    assert.match(await panel.innerText(), /DelaySeconds.*VisibilityTimeout\s+10\s+20/s);
 
     slipway("drift Shop", 1);
     await page.reload();
