@@ -31,6 +31,7 @@ func newApp(inv *invocation, templateStack string) *cdkapp.App {
 		Configure: func(opts *synth.Options, plane plane.Plane) {
 			g.cdk.applyTo(opts, inv.Getenv)
 			setLookups(inv.Streams, opts, plane, *g)
+			opts.SavesNoLookups = g.emulator != nil
 		},
 	}
 }

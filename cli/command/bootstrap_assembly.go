@@ -76,7 +76,7 @@ func (h bootstrapHost) architectureToBuild(installed, goos, goarch string) (plan
 		return planepack.ParseArchitecture(installed)
 	}
 	architecture := planebuild.DefaultArchitecture(goos, goarch)
-	if architecture == planepack.X8664 && !h.f.Destroy {
+	if architecture == planepack.X8664 {
 		h.inv.Streams.Notice("The functions will run on x86-64, like this machine, because that build is faster. For arm64, which costs less to run, " +
 			"run `make synth` in the source and pass `--assembly infra/cdk.out`.")
 	}

@@ -24,6 +24,11 @@ func awsConfig(ctx context.Context, g GlobalFlags) (aws.Config, error) {
 		return aws.Config{}, refusal("unsupported_in_mode", "this command works on a real AWS account, so it can't be used with --local",
 			"Leave out --local, or add --local=false if SLIPWAY_LOCAL or cdk.json sets it.")
 	}
+	if g.emulator != nil {
+		if err := checkEmulator(ctx, *g.emulator); err != nil {
+			return aws.Config{}, err
+		}
+	}
 	l := cmp.Or(g.login, &login{})
 	cfg, needsCode, err := signin.Load(ctx, signin.Options{Profile: g.Profile, Region: g.Region, AskCode: l.askCode, Ended: l.ended})
 	if missing, ok := errors.AsType[config.SharedConfigProfileNotExistError](err); ok {
@@ -38,6 +43,9 @@ func awsConfig(ctx context.Context, g GlobalFlags) (aws.Config, error) {
 	client, _ := l.connections.LoadOrStore(g.Profile, cfg.HTTPClient)
 	cfg.HTTPClient, _ = client.(aws.HTTPClient)
 	cfg = connections.Configure(cfg)
+	if g.emulator != nil {
+		cfg.APIOptions = append(cfg.APIOptions, g.emulator.Guard)
+	}
 	if needsCode {
 		// Ask for the MFA code now, before the app's output or the progress display could hide the prompt.
 		if _, err := cfg.Credentials.Retrieve(ctx); err != nil {

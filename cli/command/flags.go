@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/aws/awsemulator"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
@@ -66,6 +67,9 @@ type GlobalFlags struct {
 	login *login
 	// assembly is the command's lock on its cloud assembly, which a detached run inherits. It may be nil.
 	assembly *outdir.Lease
+	// emulatorAddress is the value of --aws-emulator. emulator is set if the command uses one.
+	emulatorAddress string
+	emulator        *awsemulator.Emulator
 }
 
 // login caches credentials, so that a command signs in to each profile only once.
@@ -127,6 +131,9 @@ func (g *GlobalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.BoolVar(&g.SandboxMakeUpMissing, "sandbox-make-up-missing", false, "with --local: make up missing SSM parameters, secrets and exports")
 		fs.StringVar(&g.Plane, "plane", cmp.Or(getenv("SLIPWAY_PLANE"), defaultPlane), "`name` of the control plane in your account (env SLIPWAY_PLANE)")
 		fs.BoolVar(&g.Direct, "direct", on("SLIPWAY_DIRECT"), "deploy to AWS from this machine, with your own credentials (env SLIPWAY_DIRECT=1)")
+		fs.StringVar(&g.emulatorAddress, emulatorFlag, cmp.Or(getenv(emulatorVariable), getenv("CDKD_AWS_EMULATOR")),
+			"deploy to AWS Emulator on this machine, at `URL` (env "+emulatorVariable+"=1)")
+		fs.Lookup(emulatorFlag).NoOptDefVal = awsemulator.DefaultURL
 		fs.StringVar(&g.StateBucket, "state-bucket", "", "with --direct: the state `bucket` (env SLIPWAY_STATE_BUCKET; default cdkd-state-ACCOUNT)")
 		fs.StringVar(&g.StatePrefix, "state-prefix", "", "with --direct: key `prefix` of the state files (default \"cdkd\")")
 		fs.StringVar(&g.Profile, "profile", "", "AWS `profile` whose credentials are used (env AWS_PROFILE)")

@@ -64,6 +64,10 @@ func (inv *invocation) execute(ctx context.Context, args []string) int {
 		addCompletions(root, inv)
 	}
 	cmd, err := root.ExecuteContextC(ctx)
+	prepared, err := prepareEmulator(ctx, inv, err)
+	if prepared {
+		return inv.executeAnother(ctx, args)
+	}
 	if inv.mayAskForMode(err) {
 		err = cmp.Or(missingApp(cmd), err)
 	}
@@ -109,6 +113,9 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	if err := global.cdk.line.Refusal; err != nil {
 		return err
 	}
+	if err := chooseEmulator(inv, cmd, args); err != nil {
+		return err
+	}
 	if err := global.choose(cmd.Flags()); err != nil {
 		return err
 	}
@@ -116,6 +123,9 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if err := global.cdk.applyNetwork(inv.Streams); err != nil {
+		return err
+	}
+	if err := confineToEmulator(inv); err != nil {
 		return err
 	}
 	global.cancels = cmd.Name() == "cancel"
@@ -130,7 +140,10 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	inv.reports.Simulated = global.Local
 	inv.requests = suggest.SavedIn(cmd, global.filesDir())
 	inv.app = newApp(inv, firstStackName(cmd, args))
-	return prepareInstallation(cmd, global)
+	if err := prepareInstallation(cmd, global); err != nil {
+		return err
+	}
+	return findEmulatorStorage(inv, cmd)
 }
 
 // readOutputFlags applies the flags that say how much a command prints, and in which form.

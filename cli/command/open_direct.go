@@ -60,7 +60,7 @@ func usesCDKStorage(g GlobalFlags, appContext map[string]any) bool {
 // being deployed with other credentials by mistake.
 func chooseCredentials(opts *direct.Options, g GlobalFlags, appContext map[string]any) error {
 	configured, err := synth.Accounts(appContext)
-	if err != nil {
+	if err != nil || g.emulator != nil {
 		return err
 	}
 	opts.Roles = map[string]string{}

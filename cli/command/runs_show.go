@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
@@ -302,6 +303,8 @@ func nextStep(h runlog.Header, stacks []runlog.Header) diag.Text {
 		return diag.Say(diag.Slipway("runs watch", h.RunID), " follows it, ", diag.Slipway("cancel", h.RunID), " ends it.")
 	case h.Command == runlog.CommandPlan || h.Result == runlog.ResultSucceeded:
 		return diag.Text{}
+	case h.Command == tasks.Approve:
+		return diag.Say("Run ", diag.Slipway("runs approve"), " again after you have fixed the cause.")
 	case h.Result == runlog.ResultPartial:
 		return diag.Say("Run ", command, " again to finish what was left behind.")
 	case h.Command == runlog.CommandDeploy && h.Kind == runlog.KindDeployment && h.Waves == 0 && len(stacks) == 0:

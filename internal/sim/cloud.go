@@ -33,6 +33,7 @@ type cloud struct {
 	// strict is true if a resource can't be deleted while another resource refers to it.
 	strict        bool
 	rejectedSince map[string]time.Time
+	stacks        *temporaryStacks
 }
 
 // liveResource is a resource that exists in a simulated account.
@@ -64,7 +65,8 @@ type cloudRequest struct {
 
 func newCloud(w *world, env environment) *cloud {
 	return &cloud{
-		w: w, env: env, live: map[string]*liveResource{}, names: map[string]string{}, requests: map[string]*cloudRequest{},
+		stacks: newTemporaryStacks(),
+		w:      w, env: env, live: map[string]*liveResource{}, names: map[string]string{}, requests: map[string]*cloudRequest{},
 		tokens: map[string]*cloudRequest{}, failed: map[string]bool{}, rejectedSince: map[string]time.Time{}, freed: map[string]time.Time{},
 	}
 }

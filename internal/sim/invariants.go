@@ -185,6 +185,7 @@ func (w *world) checkAfterRecovery(when string) {
 
 // checkEnvironment compares the stored state of an environment's stacks with the resources in that environment's fake cloud.
 func (w *world) checkEnvironment(env environment, when string) {
+	w.clouds[env].checkTemporaryStacks(when)
 	named := map[string]string{}
 	for _, s := range stacksIn(env, w.all()) {
 		w.checkLocks(s, when)

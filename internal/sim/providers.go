@@ -21,6 +21,7 @@ func (w *world) providers(p *process) *provider.Registry {
 		CloudControl: provider.Named{Provider: identifiedByName{&cc.Provider{Clock: p, Client: func(account, region string) cc.API {
 			return ccAPI{p: p, c: w.cloudOf(account, region)}
 		}}}},
+		CloudFormation: routed(func(req provider.Request) provider.Provider { return w.exactRoute(p, req) }),
 		Provisionable: func(typ string) bool {
 			return slices.ContainsFunc(kinds, func(k kind) bool { return k.name == typ && k.route == "" })
 		},
@@ -36,6 +37,7 @@ func (w *world) providers(p *process) *provider.Registry {
 	for typ, inner := range registry.Direct {
 		registry.Direct[typ] = judged{inner, w.incident}
 	}
+	registry.CloudFormation = judged{registry.CloudFormation, w.incident}
 	registry.Custom = judged{registry.Custom, w.incident}
 	registry.CloudControl = judged{registry.CloudControl, w.incident}
 	return registry

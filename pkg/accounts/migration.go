@@ -6,6 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/acting"
@@ -44,6 +45,9 @@ func (f facts) Identifiers(ctx context.Context, account, region, typeName string
 			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
 		return urls, cfnclient.WrapError("sqs:ListQueues", err)
 	}
+	if typeName == "AWS::EC2::EIP" { // CloudFormation's ID lacks the allocation, so the migration of every NAT gateway needs this list.
+		return addresses(ctx, ec2.NewFromConfig(cfg))
+	}
 	pages := cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(cfg), &cloudcontrol.ListResourcesInput{TypeName: &typeName})
 	ids, err := awscall.All(ctx, pages, func(page *cloudcontrol.ListResourcesOutput) (ids []string) {
 		for _, r := range page.ResourceDescriptions {
@@ -52,4 +56,17 @@ func (f facts) Identifiers(ctx context.Context, account, region, typeName string
 		return ids
 	})
 	return ids, cfnclient.WrapError("cloudformation:ListResources of "+typeName, err)
+}
+
+// addresses returns the identifiers that Cloud Control has for the Elastic IP addresses.
+func addresses(ctx context.Context, client *ec2.Client) (ids []string, err error) {
+	out, err := client.DescribeAddresses(ctx, &ec2.DescribeAddressesInput{})
+	if err != nil {
+		return nil, cfnclient.WrapError("ec2:DescribeAddresses", err)
+	}
+
+	for _, a := range out.Addresses {
+		ids = append(ids, aws.ToString(a.PublicIp)+"|"+aws.ToString(a.AllocationId))
+	}
+	return ids, nil
 }

@@ -3,6 +3,7 @@ package controlplane
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
@@ -217,7 +219,7 @@ func TestAnExecutionIsRunningIfStepFunctionsReportsIt(t *testing.T) {
 		{"to be redriven", reply{200, nil, `{"status":"PENDING_REDRIVE"}`}, true, false},
 		{"succeeded", reply{200, nil, `{"status":"SUCCEEDED"}`}, false, false},
 		{"aborted", reply{200, nil, `{"status":"ABORTED"}`}, false, false},
-		{"unknown", reply{400, nil, `{"__type":"com.amazonaws.swf.service.v2.model#ExecutionDoesNotExist"}`}, false, false},
+		{"unknown", reply{400, nil, `{"__type":"com.amazonaws.swf.service.v2.model#ExecutionDoesNotExist"}`}, false, true},
 		{"not to be seen", reply{400, nil, `{"__type":"AccessDeniedException"}`}, false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -225,6 +227,9 @@ func TestAnExecutionIsRunningIfStepFunctionsReportsIt(t *testing.T) {
 			running, err := p.Engine.Executions.Running(t.Context(), "App-deploy-1")
 			if running != c.running || (err != nil) != c.failed {
 				t.Fatalf("Running = %t, %v", running, err)
+			}
+			if errors.Is(err, execution.ErrUnknown) != (c.name == "unknown") {
+				t.Errorf("the error is %v", err)
 			}
 			if !strings.Contains(s.requests[0], "execution:slipway-run:App-deploy-1") || !strings.Contains(s.requests[0], "METADATA_ONLY") {
 				t.Errorf("it asks %s", s.requests[0])

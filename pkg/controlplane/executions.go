@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 )
 
@@ -33,7 +34,7 @@ func (e executions) Running(ctx context.Context, name string) (bool, error) {
 	var absent *types.ExecutionDoesNotExist
 	switch {
 	case errors.As(err, &absent):
-		return false, nil
+		return false, execution.ErrUnknown
 	case err != nil:
 		return false, fmt.Errorf("describing execution %s: %w", name, err)
 	}

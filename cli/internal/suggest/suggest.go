@@ -45,7 +45,7 @@ func ModeOf(cmd *cobra.Command) (flags Mode) {
 		// Add no flags to the commands that `slipway onboard` suggests. The user must run those with credentials for a different account.
 		return nil
 	}
-	for _, name := range []string{"local", "local-dir", "direct", "plane", "plane-region", "profile", "account", "region", "role-arn", "state-bucket", "state-prefix"} {
+	for _, name := range strings.Fields("local local-dir direct aws-emulator plane plane-region profile account region role-arn state-bucket state-prefix") {
 		switch f := cmd.Flags().Lookup(name); {
 		case f == nil || !f.Changed:
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
@@ -126,7 +126,7 @@ func takesFlag(c diag.Command, name string) bool {
 	switch {
 	case c.Has("--"+name) || c.Has("--help") || slices.Contains([]string{"onboard", "schema", "show", "version"}, c.Path):
 		return false
-	case name == "local" && c.Has("--direct"), name == "direct" && c.Has("--local"):
+	case name == "local" && c.Has("--direct"), (name == "direct" || name == "aws-emulator") && c.Has("--local"):
 		return false
 	case slices.Contains(path, "sandbox"):
 		return name == "local-dir"

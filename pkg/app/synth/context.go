@@ -105,15 +105,15 @@ func (c *contextFiles) merged() map[string]any {
 	return out
 }
 
-// add adds the results of lookups to the context, and saves those that are not marked with dontSave.
-func (c *contextFiles) add(found map[string]any) error {
+// add adds the results of lookups to the context, and saves those that are not marked with dontSave, unless saves is false.
+func (c *contextFiles) add(found map[string]any, saves bool) error {
 	save := map[string]any{}
 	for k, v := range found {
 		if passing, ok := v.(lookup.ForThisRun); ok {
 			c.session[k] = passing.Value
 			continue
 		}
-		if m, ok := v.(map[string]any); ok && m[dontSave] == true {
+		if m, ok := v.(map[string]any); !saves || (ok && m[dontSave] == true) {
 			c.session[k] = v
 			continue
 		}

@@ -38,6 +38,8 @@ type Options struct {
 	Build string
 	// StackName names the stack of a template file. The default is derived from the path of the file.
 	StackName string
+	// SavesNoLookups is true if the lookups don't go to AWS, so that their results must stay out of cdk.context.json.
+	SavesNoLookups bool
 	// WorkDir is where cdk.json and cdk.context.json are and where the app runs; "" is the current directory.
 	WorkDir string
 	// Output is the directory that the app writes to, relative to WorkDir. It defaults to "output" in cdk.json, and then to DefaultOutput.
@@ -353,7 +355,7 @@ func (s *session) lookUp(ctx context.Context, missing []assembly.MissingContext)
 		}
 		found[m.Key] = values[i]
 	}
-	return failures, s.context.add(found)
+	return failures, s.context.add(found, !s.opts.SavesNoLookups)
 }
 
 // distinct removes duplicate lookups. Duplicates occur because each nested assembly of an app lists its lookups separately.

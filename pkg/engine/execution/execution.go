@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -14,6 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
+
+// ErrUnknown says that Step Functions does not know an execution. That does not prove that none is running, because DescribeExecution is
+// eventually consistent (https://docs.aws.amazon.com/step-functions/latest/apireference/API_DescribeExecution.html).
+var ErrUnknown = errors.New("the execution is not known")
 
 // UploadRef identifies the object in the uploads bucket that requests a run. An execution's input has nothing else about the upload.
 type UploadRef struct {

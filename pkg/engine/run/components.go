@@ -25,7 +25,7 @@ func (e *Engine) states() stackstate.Bucket { return stackstate.New(e.States, e.
 
 // runs reads runs and their executions.
 func (e *Engine) runs() runstore.Runs {
-	l := runstore.Runs{Store: e.Log, Executions: e.Executions, Shared: e.mode().SecretNames, Vault: e.Vault}
+	l := runstore.Runs{Store: e.Log, Clock: e.Clock, Executions: e.Executions, Shared: e.mode().SecretNames, Vault: e.Vault}
 	if e.mode().Distributed {
 		l.Locks = new(e.states()) // a woken run may continue before the execution that woke it has ended
 	}

@@ -147,7 +147,7 @@ type Engine struct {
 
 // Executions reports whether executions and processes are still running.
 type Executions interface {
-	// Running reports whether the execution with this name may still be running. An unknown execution is not running.
+	// Running reports whether the execution with this name may still be running. It may return execution.ErrUnknown.
 	Running(ctx context.Context, name string) (bool, error)
 	// HolderAlive reports whether the process that holds a lease may still be running. If that can't be known it returns true, and the
 	// engine waits for the lease to expire.

@@ -160,6 +160,7 @@ func (d *differ) describe(change *Change, was *state.Resource, desired map[strin
 		was, desired := d.result.Judged(change.LogicalID, was, desired)
 		d.tableUpdate(change, was.Properties, desired)
 		markKept(change, keptSettings(*change, writerOf(was), was.Properties, desired))
+		markLeftToAWS(change, writerOf(was), was.Properties, desired)
 		d.diags = append(d.diags, updateWarnings(*change, writerOf(was), was.Properties, desired)...)
 	}
 }

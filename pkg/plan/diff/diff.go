@@ -218,6 +218,8 @@ type PropertyChange struct {
 	FromSSM bool `json:"fromSsm,omitempty"`
 	// Kept is true if the template no longer has the setting, and the update leaves its value in AWS as it is.
 	Kept bool `json:"kept,omitempty"`
+	// LeftToAWS is true if the template no longer has the setting, and it is not known whether AWS's handler resets or keeps it.
+	LeftToAWS bool `json:"leftToAws,omitempty"`
 }
 
 // Property returns the top-level property that the change is in.

@@ -50,6 +50,21 @@ func markKept(c *Change, kept []provider.RemovedSetting) {
 	}
 }
 
+// markLeftToAWS sets PropertyChange.LeftToAWS for the top-level properties that an update through Cloud Control removes.
+func markLeftToAWS(c *Change, route provider.Route, old, desired map[string]any) {
+	if c.Action != ActionUpdate || c.MayReplace || route != provider.RouteCloudControl {
+		return
+	}
+
+	known := removedSettings(c.Type, route, old, desired)
+	tags := provider.Request{Type: c.Type}.Schema().TagProperty
+	for i, pc := range c.Changes {
+		name := pc.Property()
+		isRemoved := pc.New == nil && !pc.Unknown && desired[name] == nil && name != tags
+		c.Changes[i].LeftToAWS = isRemoved && !slices.ContainsFunc(known, func(s provider.RemovedSetting) bool { return s.Path == name })
+	}
+}
+
 // withKept returns the desired properties with the top-level ones that are kept.
 func withKept(desired map[string]any, kept []provider.RemovedSetting) map[string]any {
 	out := collections.Merge(desired)

@@ -101,6 +101,7 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 		put(u.Desired, name, want)
 		put(u.Previous, name, now)
 	}
+	u.Desired = s.keepingLogDelivery(u.Desired, live)
 	return u
 }
 

@@ -112,8 +112,13 @@ func spelling(v any) string {
 	return strings.TrimRight(strings.ToLower(strings.Join(strings.Fields(fmt.Sprint(v)), " ")), "./")
 }
 
-// completes reports whether arn is the ARN of the resource or account with a name.
+// completes reports whether arn is the ARN of the resource or account with a name. API Gateway also completes "execute-api:/PATH" in the
+// policy of a REST API, which can only be about that API.
 func completes(name, arn string) bool {
+	if path, isShort := strings.CutPrefix(name, "execute-api:/"); isShort {
+		api, rest, _ := strings.Cut(arn, "/")
+		return strings.HasPrefix(api, "arn:") && strings.Contains(api, ":execute-api:") && !strings.Contains(api, "*") && rest == path
+	}
 	return strings.HasPrefix(arn, "arn:") && name != "*" &&
 		(strings.HasSuffix(arn, "/"+name) || strings.HasSuffix(arn, ":"+name) || strings.HasSuffix(arn, ":"+name+":root"))
 }

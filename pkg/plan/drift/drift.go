@@ -115,7 +115,7 @@ func (s Subject) shape() shape {
 // Compare compares the resource's live properties with their expected values. It returns the differences, sorted by path, and the
 // properties that could not be compared.
 func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
-	live = s.WithoutIgnoredChanges(live)
+	live = s.withoutLogDelivery(s.WithoutIgnoredChanges(live))
 	_, unrecorded := s.Baseline()
 	names := slices.Concat(collections.UnionKeys(live, s.ObservedProperties), unrecorded, collections.UnionKeys(s.Declared(), s.Unread))
 	for _, name := range collections.SortUnique(names) {

@@ -108,6 +108,12 @@ func (o Options) withLive(pc diff.PropertyChange) []Entry {
 	if pc.Kept && !pc.ChangedOutside {
 		return []Entry{{Path: c.label, OldPath: c.oldPath, Kind: Value, Old: oneLine(c.old), New: "(kept)"}}
 	}
+	if pc.LeftToAWS && !pc.ChangedOutside {
+		return collections.Map(o.entries(c), func(e Entry) Entry {
+			e.Note = texts.JoinNonEmpty("; ", e.Note, "AWS decides whether it is reset")
+			return e
+		})
+	}
 	if !pc.ChangedOutside {
 		if c.isEditedItem() {
 			return o.insideDocuments(c, c.old, c.new)

@@ -2,6 +2,7 @@ package cloudcontrol
 
 import (
 	"context"
+	"maps"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // availability says whether the identifier was already in use before the create. The zero value means unknown.
@@ -33,7 +35,7 @@ func (p *Provider) Create(ctx context.Context, req provider.Request) (provider.P
 }
 
 func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (provider.Progress, error) {
-	desired, err := encode(desiredModel(req.Schema(), req.Properties))
+	desired, err := encode(writable(req.Schema(), desiredModel(req.Schema(), req.Properties)))
 	if err != nil {
 		return provider.Progress{}, invalid("the desired state of %s can't be written as JSON", req.LogicalID, err)
 	}
@@ -82,4 +84,11 @@ func failedCreate(req provider.Request, h handle, id string, failure *provider.E
 			", and does not delete it. If it exists and is yours, delete or import it."
 	}
 	return failure
+}
+
+// writable returns a model without its read-only properties. CloudFormation ignores those, and in some regions Cloud Control rejects them.
+func writable(t *schema.Type, model map[string]any) map[string]any {
+	model = maps.Clone(model)
+	maps.DeleteFunc(model, func(name string, _ any) bool { return t.IsReadOnly([]string{name}) })
+	return model
 }

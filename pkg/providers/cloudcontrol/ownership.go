@@ -32,8 +32,12 @@ func created(req provider.Request, h handle, id string) bool {
 // mayBelongToOthers reports whether the resource that a failed create names could be somebody else's. That a custom
 // name was free before the request does not exclude this. Somebody may have taken the name since, and hours can pass before an interrupted
 // run reads the failure. A resource that has failed to stabilize is the request's own, because the service has accepted its creation.
+//
+// Some handlers create the resource and then fail because its role is too new. The retry needs the name, so such a resource counts as the
+// request's own too, unless its type is stateful.
 func mayBelongToOthers(req provider.Request, id string, failure *provider.Error) bool {
-	if failure.Code == string(types.HandlerErrorCodeNotStabilized) {
+	roleTooNew := failure.Kind == provider.KindPropagation && !req.Schema().Stateful
+	if failure.Code == string(types.HandlerErrorCodeNotStabilized) || roleTooNew {
 		return false
 	}
 	return strings.EqualFold(id, expectedIdentifier(req)) && !hasGeneratedName(req)

@@ -44,7 +44,7 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	patch := Patch(req.Schema(), previous, desired, live.Observed)
 	switch {
 	case len(patch) > 0:
-		return p.sendPatch(ctx, req, patch, unclear)
+		return p.sendPatch(ctx, req, append(patch, redeclared(req, previous, desired, live.Observed, patch)...), unclear)
 	case provider.IsNotFound(err):
 		return provider.Progress{}, err
 	case err != nil:

@@ -36,11 +36,20 @@ func (o *operation) classify(err error) error {
 	rejected := rejection(verb, d.Summary+": "+d.Detail)
 	if strings.HasPrefix(d.Detail, "AccessDenied") {
 		rejected.Kind = provider.KindAccessDenied
+		rejected.Code = provider.CodeStackDenied
 		rejected.Message += ". " + d.Next
 		rejected.Advised = d.Advised
 	}
 	rejected.NoEffect = !o.req.Repeat && (o.Phase == locating || o.Phase == releasing || o.Phase == importing)
 	return rejected
+}
+
+// leftBehind returns the error of a temporary stack that could not be deleted.
+func (o *operation) leftBehind(cause error) error {
+	perr, _ := errors.AsType[*provider.Error](cause)
+	left := *perr
+	left.Message = "the CloudFormation stack " + o.Stack + " is left: delete it, which keeps the resource (" + cause.Error() + ")"
+	return &left
 }
 
 // rejection converts the reason that CloudFormation gives for a failed resource to a provider error. If the reason contains

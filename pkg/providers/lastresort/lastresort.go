@@ -61,6 +61,9 @@ func (p Provider) Create(ctx context.Context, req provider.Request) (provider.Pr
 
 // Update implements provider.Provider.
 func (p Provider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.OwnStack.Release {
+		return p.step(ctx, req, position{Phase: leaving, Stack: importName(req)})
+	}
 	return p.step(ctx, req, position{Phase: locating, Stack: req.OwnStack.ID})
 }
 
@@ -98,7 +101,10 @@ func (p Provider) step(ctx context.Context, req provider.Request, at position) (
 		position: at, req: req, service: service,
 		driver: cfn.Driver{Service: service, Attempt: "slipway-" + hash(req.Token), Begun: at.Begun},
 	}
-	if err := o.advance(ctx); err != nil {
+	switch err := o.advance(ctx); {
+	case err != nil && o.Phase == leaving:
+		return provider.Progress{}, o.leftBehind(o.classify(err))
+	case err != nil:
 		return provider.Progress{}, o.classify(err)
 	}
 	if o.result.Done {
@@ -106,6 +112,9 @@ func (p Provider) step(ctx context.Context, req provider.Request, at position) (
 	}
 
 	var waiting string
+	if req.OwnStack.Temporary {
+		waiting = "CloudFormation is making the update in a temporary stack"
+	}
 	if o.Phase == locating { // That phase only reads, and lasts while the stack is busy.
 		if req.Stop {
 			return provider.Progress{}, provider.StoppedBeforeWrite(req.Attempt <= 1)

@@ -22,7 +22,7 @@ import (
 //	update:  locating, [releasing, importing,] updating, reading
 //	delete:  locating, [releasing, importing,] deleting
 //
-// If a create fails, its last phase is "discarding".
+// If a create fails, its last phase is "discarding". After an update in a temporary stack, a second call has the one phase "leaving".
 type phase string
 
 const (
@@ -34,6 +34,7 @@ const (
 	deleting   phase = "deleting"
 	reading    phase = "reading"
 	discarding phase = "discarding"
+	leaving    phase = "leaving"
 )
 
 const deleteFailed = "DELETE_FAILED"
@@ -75,6 +76,8 @@ func (o *operation) advance(ctx context.Context) error {
 		return o.readResult(ctx)
 	case discarding:
 		return o.discard(ctx)
+	case leaving:
+		return o.leave(ctx)
 	}
 	return failure("UnknownHandle", "a newer release has begun the operation")
 }
@@ -153,7 +156,7 @@ func (o *operation) locate(ctx context.Context) error {
 	case o.stack != nil:
 		o.Phase = releasing
 	case own.Identifier != nil:
-		o.Phase, o.Stack = releasing, o.importName()
+		o.Phase, o.Stack = releasing, importName(o.req)
 	default:
 		return failure("NoStack", "the resource's CloudFormation stack no longer exists, and CloudFormation can't import %s: "+
 			"remove %s from the state with %s", o.req.Type, o.req.PhysicalID,
@@ -178,8 +181,8 @@ func (o *operation) deletedWithStack(ctx context.Context) (bool, error) {
 
 // importName returns the name of the CloudFormation stack that an existing resource is imported into. The name is always the same for a
 // given resource.
-func (o *operation) importName() string {
-	return stackName(o.req, o.req.Type, fmt.Sprint(o.req.OwnStack.Identifier))
+func importName(req provider.Request) string {
+	return stackName(req, req.Type, fmt.Sprint(req.OwnStack.Identifier))
 }
 
 // proceed begins the update or the delete once the resource is in a CloudFormation stack.
@@ -192,6 +195,8 @@ func (o *operation) proceed() error {
 		o.Phase = deleting
 	case !o.stack.Steady():
 		return o.stuck()
+	case o.req.Stop && o.req.OwnStack.Temporary:
+		return provider.StoppedBeforeWrite(o.req.Attempt <= 1)
 	default:
 		o.Phase = updating
 	}
@@ -223,15 +228,30 @@ func (o *operation) stuck() error {
 // that an earlier import has left behind.
 func (o *operation) release(ctx context.Context) error {
 	switch {
-	case o.stack == nil && o.Stack == o.importName():
+	case o.stack == nil && o.Stack == importName(o.req):
 		o.Phase = importing
 		return nil
 	case o.stack == nil:
-		o.Stack = o.importName()
+		o.Stack = importName(o.req)
 		return nil
 	case o.stack.Status == deleteFailed:
 		return o.proceed()
-	case !empty(o.stack):
+	}
+	return o.removeRetaining(ctx)
+}
+
+// leave deletes a temporary stack.
+func (o *operation) leave(ctx context.Context) error {
+	if o.stack == nil {
+		o.result = provider.Progress{Done: true, PhysicalID: o.req.PhysicalID}
+		return nil
+	}
+	return o.removeRetaining(ctx)
+}
+
+// removeRetaining takes one step towards deleting the stack without its resource.
+func (o *operation) removeRetaining(ctx context.Context) error {
+	if !empty(o.stack) {
 		if done, err := o.driver.Retain(ctx, "release-"+hash(o.stack.ID), o.stack.ID); !done {
 			return err
 		}
@@ -270,7 +290,8 @@ func (o *operation) update(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	change, err := o.desired(o.withName(resets.Apply(o.req, nil).Properties, current.Properties))
+	properties := o.keepingIrreversible(ctx, resets.Apply(o.req, nil).Properties)
+	change, err := o.desired(o.withName(properties, current.Properties))
 	if err != nil {
 		return err
 	}

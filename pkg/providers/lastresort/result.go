@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/readback"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -49,6 +50,9 @@ func (o *operation) readResult(ctx context.Context) error {
 		if jsonvalue.Attribute(attributes, name) == nil {
 			attributes[name] = o.attribute(name)
 		}
+	}
+	if err != nil && o.req.OwnStack.Temporary { // No stack can supply the other attributes later.
+		attributes = collections.Merge(o.req.Attributes, attributes)
 	}
 	o.result = provider.Progress{
 		Done: true, PhysicalID: id, Attributes: attributes, Observed: live.Properties, Unread: live.Unread,

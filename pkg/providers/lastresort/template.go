@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
 )
@@ -70,6 +71,22 @@ func (o *operation) withName(properties, known object) object {
 	maps.Copy(out, properties)
 	out[rule.Property] = name
 	return out
+}
+
+// keepingIrreversible returns the properties of a rollback with the new values of those that AWS can't revert. To CloudFormation, a
+// rollback of Slipway is an ordinary update, so the handler would not spare them.
+func (o *operation) keepingIrreversible(ctx context.Context, properties object) object {
+	rule := resourcetype.HandlersOf(o.req.Type).Irreversible
+	if !o.req.Undoing || rule == nil {
+		return properties
+	}
+
+	live, _ := Provider{}.Read(ctx, o.req) // The rule accepts nil for a resource that can't be read.
+	kept := maps.Clone(properties)
+	for _, name := range rule(resourcetype.Edit{Type: o.req.Type, Before: o.req.Previous, After: properties}, live.Properties) {
+		kept[name] = o.req.Previous[name]
+	}
+	return kept
 }
 
 // desired returns the change that gives the resource its new properties.

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/resets"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
 const (
@@ -24,6 +25,8 @@ const (
 	// maxTries limits the retries of a phase whose call was throttled, lost its response or was made too early. With the delays from pause(),
 	// the retries take about a minute.
 	maxTries = 10
+	// maxUnrecognized replaces maxTries for an error that is provider.Unrecognized. Those retries take about five seconds.
+	maxUnrecognized = 3
 	// maxRounds limits how many times the update of one group of properties (Facet.Put) may ask to be called again with ErrAgain.
 	maxRounds = 100
 	// maxUnknownCreates limits how many times a create is retried after a lost response.
@@ -383,6 +386,9 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 		}
 	}
 	tooEarly := pos.hasWritten() && rejected(failure) && provider.MayPass(failure)
+	if pos.Stumbles >= maxUnrecognized && provider.Unrecognized(failure, []string{physical.Last(c.PhysicalID)}) {
+		tooEarly = false
+	}
 	if (transient(failure.Kind) || tooEarly) && pos.Stumbles < maxTries {
 		return wait, nil
 	}

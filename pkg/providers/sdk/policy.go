@@ -36,7 +36,7 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 			if len(on) == 0 {
 				return "", Invalid("a policy needs a " + p.What)
 			}
-			if err := p.checkTargets(ctx, c, on); err != nil {
+			if err := p.CheckTargets(ctx, c, on); err != nil {
 				return "", err
 			}
 			id := strings.Join(on, ",")
@@ -56,7 +56,7 @@ func (p PolicyOn[C]) Kind() Kind[C] {
 				}
 				if c.Previous == nil {
 					on = on[1:] // Skip the first target, because Create has already set its policy.
-				} else if err := p.checkTargets(ctx, c, Without(on, before)); err != nil {
+				} else if err := p.CheckTargets(ctx, c, Without(on, before)); err != nil {
 					return err
 				}
 				if err := p.put(ctx, c, on); err != nil {
@@ -79,11 +79,11 @@ func (p PolicyOn[C]) on(c *Call[C], recorded any) []string {
 	return strings.Split(c.PhysicalID, ",")
 }
 
-// checkTargets fails if one of the new targets has a policy that is not this resource's. It precedes the first write. A policy with the
+// CheckTargets fails if one of the new targets has a policy that is not this resource's. It precedes the first write. A policy with the
 // desired or the previous document counts as its own, because an earlier attempt may have set it, or a secret may hide the previous target.
-func (p PolicyOn[C]) checkTargets(ctx context.Context, c *Call[C], targets []string) error {
-	const checked = "targets checked"
-	if !c.Guards.Targets || c.Noted(checked) != "" {
+func (p PolicyOn[C]) CheckTargets(ctx context.Context, c *Call[C], targets []string) error {
+	checked := p.Property + " checked"
+	if !c.Guards.Targets || len(targets) == 0 || c.Noted(checked) != "" {
 		return nil
 	}
 

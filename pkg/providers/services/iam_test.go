@@ -45,3 +45,13 @@ func TestAManagedPolicyIsNotDetachedFromOthers(t *testing.T) {
 		exchange{"ListPolicyVersions", "", "<Versions><member><VersionId>v1</VersionId></member></Versions>"},
 		exchange{"DeletePolicyVersion", "v1", ""}, exchange{"DeletePolicy", "", ""})
 }
+
+func TestAnInlinePolicyDoesNotOverwriteSomebodyElses(t *testing.T) {
+	req := provider.Request{
+		Type: "AWS::IAM::Policy", Guards: provider.Guards{Targets: true},
+		Properties: sdktest.Object(`{"PolicyName": "access", "Roles": ["free", "taken"], "PolicyDocument": {"Statement": []}}`),
+	}
+	runScript(t, req, "already has another policy",
+		exchange{"GetRolePolicy", "free", xmlError("NoSuchEntity")},
+		exchange{"GetRolePolicy", "taken", `<PolicyDocument>{"Statement": [{"Effect": "Allow"}]}</PolicyDocument>`})
+}

@@ -11,6 +11,10 @@ type OwnStack struct {
 	ID, Ref string
 	// Stale is true if the resource has been changed without an update of its dedicated CloudFormation stack.
 	Stale bool
+	// Temporary is true if the resource is in the stack only for this update.
+	Temporary bool
+	// Release is true if the update has ended, and the provider only has to delete that temporary stack, which retains the resource.
+	Release bool
 	// Identifier is what CloudFormation needs to import the resource. It is nil if the resource can't be imported.
 	Identifier map[string]string
 	// Properties and Previous are Request.Properties and Request.Previous with their secrets redacted.
@@ -20,3 +24,6 @@ type OwnStack struct {
 	// Route says whether Reader is an SDK provider or Cloud Control.
 	Route Route
 }
+
+// CodeStackDenied is the code of the error that says that the role may not use CloudFormation.
+const CodeStackDenied = "CloudFormationDenied"

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
 // MayPass reports whether an error can be caused by eventual consistency: a role, policy, key, network or secret that the call refers to has
@@ -34,6 +35,21 @@ func MayPass(e *Error) bool {
 	}
 	return !slices.Contains(permanentCodes, e.Code) && !containsAny(e.Code, permanentWords) && !containsAny(message, permanentPhrases)
 }
+
+// Unrecognized reports whether nothing in a rejection points to eventual consistency, although MayPass can't rule that out. written has
+// the names of the resources that the run has written, and that the request refers to.
+func Unrecognized(e *Error, written []string) bool {
+	if (e.Kind != KindInvalid && e.Kind != KindFailed) || FromHandler(e) || MissesOther(e, "") {
+		return false
+	}
+
+	isNamed := func(name string) bool { return name != "" && strings.Contains(e.Message, name) }
+	return !namesAccess().MatchString(e.Code+" "+e.Message) && !slices.ContainsFunc(written, isNamed)
+}
+
+// namesAccess matches an error that names a role, a permission, a key, or a resource that another stack of the deploy may have written.
+var namesAccess = lazy.Regexp(`(?i)role|principal|instance ?profile|permission|polic(y|ies)|privilege|authoriz|access\b|accessdenied|denied|forbidden|` +
+	`\btrust|\bassum|\biam\b|kms|\bcmk\b|\bkeys?\b|encrypt|decrypt|\barn:aws|\b[a-z]+-[0-9a-f]{17}\b`)
 
 // ownCodes are the codes with which the engine reports a value that it can't resolve.
 var ownCodes = []string{"DynamicReference", "AddressUnknown"}
@@ -119,7 +135,7 @@ var permanentPhrases = []string{
 	// A protection against deletes.
 	"deletion protection", "deletionprotection", "termination protection", "disableapitermination",
 	// Unsupported features.
-	"not supported", "no longer supported", "does not support", "doesn't support", "unsupported property",
+	"not support", "no longer supported", "n't support", "unsupported property",
 }
 
 // Writes has the times of the latest writes that may not have propagated yet. A time is zero if there was no such write.

@@ -69,6 +69,10 @@ type Request struct {
 	Repeat bool
 	// Undoing is true if the operation is part of a rollback. Changes that AWS can't revert, such as an increased size, are then kept.
 	Undoing bool
+	// Withheld names the declared properties that the read after the last write has lacked, so that their absence is no drift.
+	Withheld []string
+	// Reverting is true if the update reverts drift. Previous then has live values, and what Properties lacks must go.
+	Reverting bool
 	// Former is set when rolling back an update that added properties. It holds the values that those properties had in AWS before the
 	// update:
 	//   - The key is the property's name, or the dotted path of a nested setting.

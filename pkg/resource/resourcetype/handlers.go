@@ -22,11 +22,13 @@ type HandlerRules struct {
 	// Irreversible returns the properties that the patch of a rollback leaves alone, given the live properties. CloudFormation tells a
 	// handler that it rolls back, and Cloud Control does not. The function may be nil.
 	Irreversible func(rollback Edit, live map[string]any) []string
-	// Unpatchable lists the properties with which the update handler rejects every patch. A resource that has one of them is updated in a
-	// CloudFormation stack of its own.
+	// NeedsStack is true if only CloudFormation can create the resource as the template says. It gets a CloudFormation stack of its own.
+	NeedsStack bool
+	// Unpatchable lists the properties with which the update handler rejects or misapplies a patch. CloudFormation makes every update of a
+	// resource that has one of them. A rejection alone needs no row, because CloudFormation repeats every update that is rejected.
 	Unpatchable []string
-	// Ignored lists the properties whose patch Cloud Control reports as a success without applying it. An update that changes one of them is
-	// made in a CloudFormation stack of its own.
+	// Ignored lists the properties whose patch Cloud Control reports as a success without applying it. CloudFormation makes an update that
+	// changes one of them.
 	Ignored []string
 	// Refused lists the values that the read handler returns and the update handler refuses.
 	Refused []RefusedValue
@@ -136,6 +138,7 @@ const (
 	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
 	rejectedPatchesURL = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
 	rejectedUpdatesURL = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
+	cdkdCommit         = "https://github.com/go-to-k/cdkd/commit/"
 	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
 )
 
@@ -151,7 +154,11 @@ var handlerRules = map[string]HandlerRules{
 		Source: "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/cc-nested-create-only-patch.ts",
 		Resets: values{"WorkGroupConfiguration/EngineVersion/SelectedEngineVersion": "AUTO"},
 	},
-	"AWS::BackupGateway::Hypervisor": {Source: resentValues, KeptIfOmitted: map[string]string{"Password": "Host Username", "Username": "Host Password"}},
+	// A read has the notification only under the plural name, so it outlives a patch that removes the singular one.
+	"AWS::AutoScaling::AutoScalingGroup": {Source: cdkdCommit + "4aa39d622c", Ignored: []string{"NotificationConfiguration"}},
+	// A read has the time of the next run as StartTime, so a patch would keep that run when the schedule changes.
+	"AWS::AutoScaling::ScheduledAction": {Source: cdkdCommit + "d26a2809b8", Unpatchable: []string{"Recurrence"}},
+	"AWS::BackupGateway::Hypervisor":    {Source: resentValues, KeptIfOmitted: map[string]string{"Password": "Host Username", "Username": "Host Password"}},
 	"AWS::Batch::ComputeEnvironment": {
 		Source:        resentValues,
 		KeptIfOmitted: map[string]string{"ReplaceComputeEnvironment": "ComputeResources", "UpdatePolicy": "ComputeResources"},
@@ -166,6 +173,7 @@ var handlerRules = map[string]HandlerRules{
 	"AWS::CloudFormation::StackSet": {
 		Source:  handlerSources + "cloudformation",
 		Refused: []RefusedValue{{"TemplateBody", alongWith("TemplateURL")}},
+		Ignored: []string{"StackInstancesGroup"}, // The stacks of a removed region or account would stay (cdkd, commit 3881f1d49e).
 	},
 	"AWS::CloudFront::CloudFrontOriginAccessIdentity": {
 		Source:   "https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/cloudfront-oai-provider.ts",
@@ -181,6 +189,7 @@ var handlerRules = map[string]HandlerRules{
 		Source:        updateMeasurements,
 		Refused:       []RefusedValue{{"VoiceEnhancementConfigs", lacksEnhancementMode}},
 		KeptIfOmitted: map[string]string{"Password": ""}, // The source is resentValues.
+		Ignored:       []string{"PhoneConfig"},           // A read has copies of it for each channel (cdkd, commit 87776a8a79).
 	},
 	"AWS::DataSync::LocationAzureBlob":     keeping("AzureBlobSasConfiguration", "AzureBlobAuthenticationType CmkSecretConfig CustomSecretConfig"),
 	"AWS::DataSync::LocationFSxONTAP":      keeping("Protocol", ""),
@@ -210,6 +219,8 @@ var handlerRules = map[string]HandlerRules{
 	"AWS::ElasticBeanstalk::Environment":        keeping("OptionSettings", "PlatformArn TemplateName"),
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {Source: updateMeasurements, Refused: []RefusedValue{{"Conditions", anyValue}}},
 	"AWS::FSx::StorageVirtualMachine":           keeping("SvmAdminPassword", ""),
+	// Every fleet has a Name. A patch closes the ports that GameLift has opened itself.
+	"AWS::GameLift::Fleet": {Source: cdkdCommit + "f76ee06ba4", Unpatchable: []string{"Name"}},
 	"AWS::Glue::Job": {
 		Source: rejectedUpdatesURL,
 		Refused: []RefusedValue{
@@ -229,18 +240,23 @@ var handlerRules = map[string]HandlerRules{
 			"RunConfiguration":         "ApplicationConfiguration RuntimeEnvironment ServiceExecutionRole",
 		},
 	},
-	"AWS::Lambda::EventSourceMapping": {Source: rejectedPatchesURL, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
-	"AWS::Lightsail::Database":        keepingMasterPassword,
+	// Cloud Control creates the settings only in the mode REPLACE, which drops the administrators that other stacks have added.
+	"AWS::LakeFormation::DataLakeSettings": {Source: cdkdCommit + "f76ee06ba4", NeedsStack: true},
+	"AWS::Lambda::EventSourceMapping":      {Source: rejectedPatchesURL, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
+	"AWS::Lightsail::Database":             keepingMasterPassword,
 	// A delivery to a log group is read with empty settings of S3, which only a delivery to a bucket accepts.
 	"AWS::Logs::Delivery": {
 		Source:  "https://github.com/go-to-k/cdkd/tree/1421f4ea/tests/integration/cc-to-sdk-reroute-common-types-12",
 		Refused: []RefusedValue{{"S3EnableHiveCompatiblePath", turnedOff}, {"S3SuffixPath", turnedOff}},
 	},
-	"AWS::MemoryDB::User": keeping("AuthenticationMode", ""),
+	"AWS::MemoryDB::User": keeping("AuthenticationMode", "AccessString"),
 	"AWS::OpenSearchService::Domain": {
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"AdvancedOptions/override_main_response_version", turnedOff}, {"AIMLOptions", turnedOff}},
 	},
+	// A read lacks these lists, so the handler does not see that an item is removed.
+	"AWS::PaymentCryptography::Key": {Source: cdkdCommit + "3881f1d49e", Ignored: []string{"ReplicationRegions"}},
+	"AWS::RAM::ResourceShare":       {Source: cdkdCommit + "3881f1d49e", Ignored: []string{"Principals", "ResourceArns", "Sources"}},
 	// Given only the identifier, the delete handlers of databases take a final snapshot, and leave a cluster in its global cluster. The
 	// update handlers send every password that the read lacks to RDS.
 	"AWS::RDS::DBCluster": {
@@ -258,15 +274,21 @@ var handlerRules = map[string]HandlerRules{
 		// The handler's ImmutabilityHelper mistakes the unchanged source of a restored database or read replica for a new source.
 		ComparesWriteOnly: func(map[string]any) bool { return true },
 	},
-	"AWS::RDS::DBProxyTargetGroup":             {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
-	"AWS::RDS::GlobalCluster":                  {Source: handlerSources + "rds", Irreversible: irreversibleInDatabase},
-	"AWS::Redshift::Cluster":                   keeping("MasterUserPassword", "ManageMasterPassword"),
+	"AWS::RDS::DBProxyTargetGroup": {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
+	"AWS::RDS::GlobalCluster":      {Source: handlerSources + "rds", Irreversible: irreversibleInDatabase},
+	// Every cluster has a ClusterType. A read has the bucket of audit logging that has ended, and a patch with it resumes the logging.
+	"AWS::Redshift::Cluster": {
+		Source:        cdkdCommit + "f205bcadd7",
+		Unpatchable:   []string{"ClusterType"},
+		KeptIfOmitted: map[string]string{"MasterUserPassword": "ManageMasterPassword"}, // The source is resentValues.
+	},
 	"AWS::RedshiftServerless::Namespace":       keeping("AdminUserPassword", "AdminUsername ManageAdminPassword"),
 	"AWS::Route53Resolver::FirewallDomainList": keeping("Domains", "DomainFileUrl"),
 	"AWS::SecretsManager::RotationSchedule": {
 		Source:   "https://github.com/go-to-k/cdkd/blob/2dec40a6/docs/design/6854-d-drift-cc-normalization-rules.md",
 		Computed: ComputedField{In: "RotationRules", Field: "AutomaticallyAfterDays", From: "ScheduleExpression"},
 	},
+	"AWS::ServiceCatalog::CloudFormationProvisionedProduct": {Source: cdkdCommit + "b1bf9611f2", Ignored: []string{"Tags"}},
 	"AWS::SSM::Document": {
 		Source: handlerSources + "ssm",
 		ComparesWriteOnly: func(desired map[string]any) bool {
@@ -283,5 +305,7 @@ var handlerRules = map[string]HandlerRules{
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"RoutingConfiguration", alongWith("DeploymentPreference")}},
 	},
-	"AWS::VpcLattice::Rule": {Source: rejectedPatchesURL, Refused: []RefusedValue{{"Match/HttpMatch/HeaderMatches", turnedOff}}},
+	// A read lists a removed target until it has drained, so a patch does not register one that returns meanwhile.
+	"AWS::VpcLattice::TargetGroup": {Source: cdkdCommit + "f6a9903df9", Ignored: []string{"Targets"}},
+	"AWS::VpcLattice::Rule":        {Source: rejectedPatchesURL, Refused: []RefusedValue{{"Match/HttpMatch/HeaderMatches", turnedOff}}},
 }

@@ -126,3 +126,11 @@ var (
 	// handlers are not public.
 	unknown = Source{Name: NoSource.String()}
 )
+
+// measuredIn is a commit of cdkd that reports what CloudFormation does.
+func measuredIn(commit string) Source {
+	return Source{Peer, "cdkd's comparison with CloudFormation", cdkdCommit + commit, true}
+}
+
+// measuredRemovals is cdkd's record of what AWS's handlers do when a top-level property is removed.
+var measuredRemovals = comparedAt("ee196ac45d", "docs/_generated/property-removals.json")

@@ -11,7 +11,7 @@ var apigatewayTypes = []Facts{
 		Slots:    []Slot{{On: "CloudWatchRoleArn", Shared: true}},
 		Identity: Identity{IsRegionSetting: true, FromRef: apiAccountID},
 	},
-	{Type: "AWS::ApiGateway::ApiKey", Removals: []Removal{{Source: schemaDefault, Resets: values{"Enabled": false}}}},
+	{Type: "AWS::ApiGateway::ApiKey", Removals: []Removal{{Source: measuredRemovals, Kept: "Enabled"}}},
 	{
 		Type:     "AWS::ApiGateway::Authorizer",
 		UniqueBy: []string{"Name", "RestApiId"},
@@ -71,7 +71,8 @@ var apigatewayTypes = []Facts{
 				Kept:   "ApiKeySourceType DisableExecuteApiEndpoint",
 				Resets: values{"EndpointConfiguration": Described("EDGE, unless the API is private")},
 			},
-			{Source: unknown, Kept: "Name SecurityPolicy " + under("EndpointConfiguration", "IpAddressType Types")},
+			{Source: unknown, Kept: "SecurityPolicy " + under("EndpointConfiguration", "IpAddressType Types")},
+			{Source: measuredRemovals, Kept: "Name"},
 		},
 		NotReadBack: []Unverified{{"EndpointAccessMode EndpointConfiguration SecurityPolicy", background}},
 		ComparedWith: []Source{
@@ -85,8 +86,9 @@ var apigatewayTypes = []Facts{
 		IDScope: "RestApiId",
 		Removals: []Removal{
 			{Source: reported(roadmap + "2231"), Kept: "CacheClusterEnabled MethodSettings.*.CachingEnabled"},
-			{Source: unknown, Kept: "CacheClusterSize TracingEnabled " + under("CanarySetting", "PercentTraffic UseStageCache") + " " +
+			{Source: unknown, Kept: "TracingEnabled " + under("CanarySetting", "PercentTraffic UseStageCache") + " " +
 				under("MethodSettings.*", "CacheDataEncrypted CacheTtlInSeconds DataTraceEnabled LoggingLevel MetricsEnabled ThrottlingBurstLimit ThrottlingRateLimit")},
+			{Source: measuredRemovals, Kept: "CacheClusterSize"},
 		},
 		NotReadBack:    []Unverified{{"CacheClusterSize", ignored}},
 		StabilizesLate: func(w Write) bool { return isOn(w.Properties["CacheClusterEnabled"]) },

@@ -64,7 +64,7 @@ var cognitoTypes = []Facts{
 		UniqueBy:     []string{"UserPoolId", "CustomDomainConfig"},
 		OnePerParent: true,
 		SharesID:     true,
-		Removals:     []Removal{{Source: unknown, Kept: "ManagedLoginVersion"}},
+		Removals:     []Removal{{Source: measuredRemovals, Kept: "ManagedLoginVersion"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "cognito-idp/user_pool_domain_lifecycle").about(notFoundError),
 		},

@@ -46,7 +46,9 @@ var dynamodbTypes = []Facts{
 				Kept: "DeletionProtectionEnabled",
 			},
 			{Source: ackController, Kept: "WarmThroughput"},
-			{Source: unknown, Kept: "PointInTimeRecoverySpecification TableClass"},
+			{Source: measuredIn("8d081faeba"), Resets: values{"PointInTimeRecoverySpecification.RecoveryPeriodInDays": 35}},
+			{Source: measuredIn("fedae6083e"), Resets: values{"KinesisStreamSpecification.ApproximateCreationDateTimePrecision": "MILLISECOND"}},
+			{Source: measuredRemovals.ofAPIOnly().about("CloudFormation resets it, but keeping it is safer"), Kept: "PointInTimeRecoverySpecification TableClass"},
 		},
 		NotReadBack: tableNotReadBack,
 		ComparedWith: []Source{

@@ -9,9 +9,12 @@ var (
 var ec2Types = []Facts{
 	{
 		Type: "AWS::EC2::ClientVpnEndpoint",
-		Removals: []Removal{{Source: unknown, Kept: `ClientConnectOptions ClientLoginBannerOptions ClientRouteEnforcementOptions Description
-			DevicePostureOptions
-		DisconnectOnSessionTimeout SecurityGroupIds SelfServicePortal SessionTimeoutHours SplitTunnel VpcId VpnPort`}},
+		Removals: []Removal{
+			{Source: unknown, Kept: `DevicePostureOptions
+		DisconnectOnSessionTimeout SplitTunnel`},
+			{Source: measuredRemovals, Kept: "ClientConnectOptions ClientLoginBannerOptions ClientRouteEnforcementOptions Description " +
+				"SecurityGroupIds SelfServicePortal SessionTimeoutHours VpcId VpnPort"},
+		},
 	},
 	{Type: "AWS::EC2::ClientVpnTargetNetworkAssociation", HadIDAttribute: true},
 	{Type: "AWS::EC2::EgressOnlyInternetGateway", Quota: 5},
@@ -226,7 +229,7 @@ var ec2Types = []Facts{
 		Type:         "AWS::EC2::VPCEndpoint",
 		IDAttributes: []string{"Id"},
 		Access:       Access{OpenWithout: "PolicyDocument"},
-		Removals:     []Removal{{Source: unknown, Kept: "DnsOptions IpAddressType PrivateDnsEnabled"}},
+		Removals:     []Removal{{Source: measuredRemovals, Kept: "DnsOptions IpAddressType PrivateDnsEnabled"}},
 		ComparedWith: []Source{
 			recorded("abd08117", "cloudformation__ec2/deploy_ec2_interface_vpc_endpoint_dns_entries_match_getatt_and_delete").about(notFoundError),
 		},

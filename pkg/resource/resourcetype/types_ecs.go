@@ -34,8 +34,8 @@ var ecsTypes = []Facts{
 		Removals: []Removal{
 			{Source: compared("ecs", 1170), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker " +
 				"DeploymentConfiguration.MinimumHealthyPercent"},
-			{Source: unknown, Kept: `DeploymentConfiguration.Alarms DeploymentConfiguration.BakeTimeInMinutes DeploymentConfiguration.MaximumPercent
-			DeploymentConfiguration.Strategy`},
+			{Source: unknown, Kept: "DeploymentConfiguration.BakeTimeInMinutes DeploymentConfiguration.MaximumPercent DeploymentConfiguration.Strategy"},
+			{Source: measuredIn("5ff1695fb0"), Resets: values{"DeploymentConfiguration.Alarms": Described("no alarms")}},
 			{Source: serviceUpdates, Kept: "AvailabilityZoneRebalancing EnableECSManagedTags", Resets: values{
 				"DeploymentConfiguration.DeploymentCircuitBreaker.ResetOnHealthyTask":     true,
 				"DeploymentConfiguration.DeploymentCircuitBreaker.ThresholdConfiguration": values{"Type": "BOUNDED_PERCENT", "Value": 50},
@@ -44,10 +44,10 @@ var ecsTypes = []Facts{
 			// CloudFormation keeps these three values. The SDK provider follows the template.
 			{
 				Source: documentedDefault("ecs-service"),
-				Resets: values{"HealthCheckGracePeriodSeconds": 0, "PlatformVersion": "LATEST", "PropagateTags": "NONE"},
+				Resets: values{},
 			},
 			{Source: removal, Resets: values{"EnableExecuteCommand": false, "ServiceConnectConfiguration": values{"Enabled": false}}},
-			{Source: unknown, Kept: "DeploymentController"},
+			{Source: measuredRemovals, Kept: "DeploymentController HealthCheckGracePeriodSeconds PlatformVersion PropagateTags"},
 		},
 		NotReadBack: []Unverified{{"DesiredCount", scaled}},
 		ComparedWith: []Source{

@@ -27,11 +27,14 @@ var elasticacheTypes = []Facts{
 		RestoreSources:  []string{"SnapshotName"},
 		Safeguards:      []Safeguard{retention("SnapshotRetentionLimit", "0")},
 		// The schema's defaults turn the backups and the failover off. No record shows that CloudFormation applies them in an update.
-		Removals: []Removal{{
-			Source: unknown,
-			Kept: `AutoMinorVersionUpgrade AutomaticFailoverEnabled EngineVersion MultiAZEnabled PreferredMaintenanceWindow
-			SnapshotRetentionLimit SnapshotWindow`,
-		}},
+		Removals: []Removal{
+			{
+				Source: unknown,
+				Kept: `EngineVersion MultiAZEnabled PreferredMaintenanceWindow
+			`,
+			},
+			{Source: measuredRemovals, Kept: "AutoMinorVersionUpgrade AutomaticFailoverEnabled SnapshotRetentionLimit SnapshotWindow"},
+		},
 		NotReadBack: cacheNotReadBack,
 		ComparedWith: []Source{
 			recorded("4df2823b", "elasticache/delete_replication_group_snapshotting_state_blocked").about(notFoundError),

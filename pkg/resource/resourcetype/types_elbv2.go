@@ -38,7 +38,7 @@ var elbv2Types = []Facts{
 				Source: comparedAt("096acec1", "src/provisioning/providers/elbv2/load-balancer-update.ts"),
 				Resets: values{"IpAddressType": "ipv4"},
 			},
-			{Source: unknown, Kept: "EnablePrefixForIpv6SourceNat"},
+			{Source: measuredRemovals, Kept: "EnablePrefixForIpv6SourceNat"},
 		},
 		ComparedWith: []Source{
 			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),

@@ -14,7 +14,7 @@ var iamTypes = []Facts{
 		Type:        "AWS::IAM::Group",
 		Name:        NameRule{Property: "GroupName", MaxLen: 128},
 		IAMResource: "group",
-		Removals:    []Removal{{Source: unknown, Kept: "Path"}},
+		Removals:    []Removal{{Source: measuredRemovals, Kept: "Path"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "iam/delete_group_with_inline_policy_rejected").about(inUseError),
 		},
@@ -86,7 +86,10 @@ var iamTypes = []Facts{
 		Type:        "AWS::IAM::User",
 		Name:        NameRule{Property: "UserName", MaxLen: 64},
 		IAMResource: "user",
-		Removals:    []Removal{{Source: unknown, Kept: "LoginProfile.PasswordResetRequired Path"}},
+		Removals: []Removal{
+			{Source: unknown, Kept: "LoginProfile.PasswordResetRequired"},
+			{Source: measuredRemovals, Kept: "Path"},
+		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "iam/access_key_limit_concurrency").about(notFoundError),
 		},

@@ -78,7 +78,7 @@ var lambdaTypes = []Facts{
 	{Type: "AWS::Lambda::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type:     "AWS::Lambda::Url",
-		Removals: []Removal{{Source: documentedDefault("lambda-url"), Resets: values{"InvokeMode": "BUFFERED"}}},
+		Removals: []Removal{{Source: measuredRemovals, Kept: "InvokeMode"}},
 		Slots:    []Slot{{On: "TargetFunctionArn Qualifier?"}},
 		Network:  Network{CreatedWithoutRoutes: true},
 	},

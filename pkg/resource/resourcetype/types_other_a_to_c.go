@@ -7,8 +7,11 @@ var otherTypesAToC = []Facts{
 	{Type: "AWS::AppStream::Entitlement", Access: Access{Grants: "entitlement to applications", Grantee: "Attributes"}},
 	{
 		Type: "AWS::ApplicationAutoScaling::ScalableTarget",
-		Removals: []Removal{{Source: unknown, Kept: "SuspendedState " +
-			under("SuspendedState", "DynamicScalingInSuspended DynamicScalingOutSuspended ScheduledScalingSuspended")}},
+		Removals: []Removal{
+			{Source: unknown, Kept: "" +
+				under("SuspendedState", "DynamicScalingInSuspended DynamicScalingOutSuspended ScheduledScalingSuspended")},
+			{Source: measuredRemovals, Kept: "SuspendedState"},
+		},
 		NotReadBack: []Unverified{{"MaxCapacity MinCapacity", scaled}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "application-autoscaling/deregister_nonexistent_target_rejected").about(notFoundError),
@@ -41,10 +44,10 @@ var otherTypesAToC = []Facts{
 					"MaxInstanceLifetime":          0,
 				},
 			},
-			{Source: documentedDefault("autoscaling-autoscalinggroup"), Resets: values{"Cooldown": 300, "DesiredCapacityType": "units"}},
 			{Source: removal, Resets: values{"TerminationPolicies": []any{"Default"}}},
 			{Source: unknown, Kept: "MixedInstancesPolicy.InstancesDistribution " + under("MixedInstancesPolicy.InstancesDistribution",
 				"OnDemandAllocationStrategy OnDemandBaseCapacity OnDemandPercentageAboveBaseCapacity SpotAllocationStrategy SpotInstancePools SpotMaxPrice")},
+			{Source: measuredRemovals, Kept: "Cooldown DesiredCapacityType"},
 		},
 		NotReadBack:    []Unverified{{"DesiredCapacity MaxSize MinSize", scaled}},
 		InitiallyUnset: []string{"NotificationConfigurations"},

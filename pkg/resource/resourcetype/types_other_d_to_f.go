@@ -10,7 +10,8 @@ var otherTypesDToF = []Facts{
 		Type: "AWS::DAX::Cluster",
 		Name: NameRule{Property: "ClusterName", MaxLen: 20, Lower: true, Letter: true},
 		Removals: []Removal{
-			{Source: unknown, Kept: "AvailabilityZones Description ParameterGroupName PreferredMaintenanceWindow SecurityGroupIds"},
+			{Source: unknown, Kept: "Description ParameterGroupName PreferredMaintenanceWindow SecurityGroupIds"},
+			{Source: measuredRemovals, Kept: "AvailabilityZones"},
 		},
 		HadIDAttribute: true,
 	},
@@ -21,8 +22,8 @@ var otherTypesDToF = []Facts{
 		Type:      "AWS::DMS::ReplicationInstance",
 		Name:      NameRule{Property: "ReplicationInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		Immutable: []string{"AvailabilityZone"},
-		Removals: []Removal{{Source: unknown, Kept: `AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ NetworkType PreferredMaintenanceWindow
-		ReplicationInstanceIdentifier VpcSecurityGroupIds`}},
+		Removals: []Removal{{Source: measuredRemovals, Kept: "AllocatedStorage AutoMinorVersionUpgrade EngineVersion MultiAZ " +
+			"NetworkType PreferredMaintenanceWindow ReplicationInstanceIdentifier VpcSecurityGroupIds"}},
 		HadIDAttribute: true,
 	},
 	{
@@ -40,7 +41,8 @@ var otherTypesDToF = []Facts{
 				VpcSecurityGroupIds`,
 				Resets: values{"Port": 27017},
 			},
-			{Source: unknown, Kept: "ManageMasterUserPassword NetworkType"},
+			{Source: unknown, Kept: "ManageMasterUserPassword"},
+			{Source: measuredRemovals, Kept: "NetworkType"},
 		},
 		NotReadBack:    []Unverified{{"StorageType", "DocumentDB may report the previous type for more than five minutes"}},
 		Attribute:      docDBClusterAttribute,
@@ -52,7 +54,7 @@ var otherTypesDToF = []Facts{
 		Name:            NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		Removals: []Removal{
 			{Source: docDBRemovals, Kept: "CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
-			{Source: unknown, Kept: "AutoMinorVersionUpgrade"},
+			{Source: measuredRemovals, Kept: "AutoMinorVersionUpgrade"},
 		},
 		NotReadBack:    []Unverified{{"CACertificateIdentifier", "a new certificate may stay pending until the next restart"}},
 		HadIDAttribute: true,
@@ -117,9 +119,13 @@ var otherTypesDToF = []Facts{
 		Type:             "AWS::Elasticsearch::Domain",
 		ReplacedOnChange: []string{"AdvancedSecurityOptions/Enabled", "EncryptionAtRestOptions/KmsKeyId"},
 		Name:             NameRule{Property: "DomainName", MaxLen: 28, Lower: true, Letter: true},
-		Removals: []Removal{{Source: unknown, Kept: `AdvancedOptions AdvancedSecurityOptions CognitoOptions DomainEndpointOptions EBSOptions
-			ElasticsearchClusterConfig ElasticsearchVersion
-		EncryptionAtRestOptions NodeToNodeEncryptionOptions SnapshotOptions VPCOptions`}},
+		Removals: []Removal{
+			{Source: unknown, Kept: `AdvancedSecurityOptions 
+			ElasticsearchVersion
+		EncryptionAtRestOptions NodeToNodeEncryptionOptions VPCOptions`},
+			{Source: measuredRemovals, Kept: "AdvancedOptions CognitoOptions DomainEndpointOptions " +
+				"EBSOptions ElasticsearchClusterConfig SnapshotOptions"},
+		},
 		Policies: Policies{VersionProperty: "ElasticsearchVersion"},
 	},
 	{Type: "AWS::EMR::InstanceFleetConfig", HadIDAttribute: true},

@@ -113,7 +113,10 @@ var otherTypesGToR = []Facts{
 		Type:      "AWS::LakeFormation::Resource",
 		Immutable: []string{"UseServiceLinkedRole"},
 		Identity:  Identity{FromRef: dataLocationID},
-		Removals:  []Removal{{Source: unknown, Kept: "HybridAccessEnabled RoleArn WithFederation"}},
+		Removals: []Removal{
+			{Source: unknown, Kept: "HybridAccessEnabled RoleArn"},
+			{Source: measuredRemovals, Kept: "WithFederation"},
+		},
 	},
 	{Type: "AWS::Lex::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::LicenseManager::Grant", Access: Access{Grants: "use of a license", Grantee: "Principals"}},
@@ -138,6 +141,7 @@ var otherTypesGToR = []Facts{
 		Removals: []Removal{
 			{Source: removal, Resets: values{"LogConfiguration": values{"Level": "OFF"}}},
 			{Source: probedRemoval("608"), Resets: values{"DesiredState": "RUNNING"}},
+			{Source: measuredIn("a6f6d1739b"), Kept: "SourceParameters SourceParameters.SqsQueueParameters"},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "pipes/create_pipe_unassumable_role_rejected").about("a create fails after the request is accepted"),

@@ -27,8 +27,9 @@ const (
 // function executes a call from the rollout's Starlark program to external code. The program has two ways to make one: gl_run invokes a
 // function by name, and get_object invokes the function named "get_object".
 //
-// If one of Slipway's built-in functions fails, the program receives the failure as the call's result. If any other function fails, the
-// rollout ends, as the contract for drivers (the Starlark modules that implement steps) requires.
+// If one of Slipway's built-in functions fails, the program receives the failure as the call's result. The check of the steps is an
+// exception, because it fails only if the rollout is stopped. If any other function fails, the rollout ends, as the contract for drivers
+// (the Starlark modules that implement steps) requires.
 func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 	name := fmt.Sprint(c.Input["function"])
 	inputs := c.Input["inputs"]
@@ -48,7 +49,7 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 		return nil, spec.Failf("program_failed", "%s: the inputs of %s: %v", c.At, name, err)
 	}
 	result, err := t.builtin(ctx, call)
-	if failed, ok := errors.AsType[*spec.Failure](err); ok {
+	if failed, ok := errors.AsType[*spec.Failure](err); ok && name != builtinCheck {
 		t.keepAdvice(failed)
 		return map[string]any{"failure": failed}, nil
 	}

@@ -80,6 +80,9 @@ func (d *Direct) clientFor(req provider.Request) *sandbox.Client {
 
 // Update implements provider.Provider.
 func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if req.OwnStack != nil && req.OwnStack.Release { // The sandbox has no CloudFormation stacks.
+		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
+	}
 	return d.begin(ctx, req, handle{Unsent: "UPDATE", Repeat: req.Repeat})
 }
 

@@ -167,6 +167,9 @@ func UnnamedCommands(p admission.Policy) []string {
 		if command == "plan" || command == "cancel" { // A rule that allows any command implicitly allows "plan" and "cancel".
 			return true
 		}
-		return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return r.Lists(runlog.Command(command)) })
+		return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool {
+			hasApprovers := r.Approval != nil && len(r.Approval.By) > 0
+			return r.Lists(runlog.Command(command)) || (hasApprovers && runlog.Command(command) == admission.CommandApprove)
+		})
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -14,8 +15,9 @@ import (
 // findCheckedAssembly calls findAssembly, unless the control plane's name is taken. It then checks the options against the assembly. states is
 // nil if there is no state bucket yet.
 func (in *Installation) findCheckedAssembly(ctx context.Context, states *state.Store) (err error) {
-	if in.opts.Destroy {
-		return in.findAssembly(ctx)
+	if in.opts.Destroy { // A destroy reads the state, and needs only the name of the stack.
+		in.asm = &assembly.Assembly{Stacks: []*assembly.Stack{{Name: bootstrap.StackName(in.name)}}}
+		return nil
 	}
 
 	if states != nil {

@@ -28,6 +28,13 @@ func Unpatched(t *schema.Type, before *state.Resource, desired map[string]any) [
 	return collections.SortUnique(slices.Concat(edit.IgnoredByCloudControl(), removed))
 }
 
+// CanBeTemporary reports whether CloudFormation can make an update in a stack that is deleted afterwards. It can't if the update changes
+// the resource's identifier, because only the stack would then know the resource. t and before may be nil.
+func CanBeTemporary(t *schema.Type, before *state.Resource, desired map[string]any) bool {
+	importable := before != nil && Eligible(before.ResourceType) && ImportIdentifier(t, before) != nil
+	return importable && len(livemodel.ChangedIdentifier(t, before.Properties, desired)) == 0
+}
+
 // isRewritten reports whether an edit adds a field beside a nested one that it removes, as S3Key in place of a function's Code.ZipFile. The
 // handler then gets the setting in its new form.
 func isRewritten(edit resourcetype.Edit, dotted string) bool {

@@ -372,6 +372,8 @@ type Op struct {
 	// resource. Stage is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`
 	Handle *provider.Handle `json:"handle,omitempty"`
+	// Exact is set for an update that CloudFormation makes in a temporary stack.
+	Exact *Exact `json:"exact,omitempty"`
 	// Waiting is the message of the attempt's last RESOURCE_PROGRESS event, and Reports counts those events.
 	Waiting string `json:"waiting,omitempty"`
 	Reports int    `json:"reports,omitempty"`
@@ -394,6 +396,8 @@ type Op struct {
 	// Young is true if the failure may be due to eventual consistency, because a resource that the operation refers to was written just
 	// before.
 	Young bool `json:"young,omitempty"`
+	// Unrecognized is true if the error of a Young failure says nothing that points to eventual consistency.
+	Unrecognized bool `json:"unrecognized,omitempty"`
 	// Failures counts the operation's earlier failed attempts, by kind of error.
 	Failures map[provider.Kind]int `json:"failures,omitempty"`
 	// Spent is how long the failed attempts have taken, by kind of error. It lacks the pauses between them.

@@ -48,7 +48,7 @@ func WrapError(action string, err error) error {
 	if _, message, ok := strings.Cut(d.Detail, code+": "); ok {
 		d.Detail = code + ": " + message
 	}
-	if strings.HasPrefix(code, "AccessDenied") {
+	if strings.HasPrefix(code, "AccessDenied") || code == "UnauthorizedOperation" {
 		d.Code = codes.AccessDenied
 		d.Next = "Allow it to the stack's execution role, or with --direct to yourself."
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -137,7 +138,8 @@ func (q *Search) ByName(ctx context.Context, nameOrID string) (*found, error) {
 		return f, err
 	}
 	listed, err := q.list(ctx)
-	if _, err := runstore.AsDiagnostics(err); err != nil {
+	// Not every type can be listed. A denial, however, must not look like a missing resource.
+	if refused, other := runstore.AsDiagnostics(err); other != nil || slices.ContainsFunc(refused, isDenial) {
 		return nil, err
 	}
 	listed = slices.DeleteFunc(slices.Clone(listed), func(id string) bool { return !q.Means(id, nameOrID) })
@@ -154,6 +156,8 @@ func (q *Search) ambiguous(ids []string) error {
 	return q.refusal("ambiguous_resource", fmt.Sprintf("%d resources could be %s, among them %s and %s", len(ids), q.want.LogicalID, ids[0], ids[1]),
 		"Say which: --resource "+planner.ResourceAddress(q.draft.Name, q.want.LogicalID)+"=ID.")
 }
+
+func isDenial(d diag.Diagnostic) bool { return d.Code == codes.AccessDenied }
 
 // tryIDs reads the resource under each physical ID that it may have. If a service accepts several IDs, it prefers the one that a deploy
 // would store.

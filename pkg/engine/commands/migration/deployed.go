@@ -239,6 +239,10 @@ func (c *checker) warnStackPolicy(ctx context.Context, d *draft.Stack) {
 		warning.Summary = "Slipway can't check whether " + old.Name + " has a stack policy"
 		warning.Detail = err.Error()
 	}
+	if strings.Contains(policy, `"Deny"`) && (strings.Contains(policy, `"Update:*"`) || strings.Contains(policy, `"Update:Modify"`)) {
+		warning.Detail = "it denies updates, so it may also deny the one that sets the resources to Retain"
+		warning.Next += " If the migration fails at that step, allow Update:Modify with `aws cloudformation set-stack-policy`, and repeat it."
+	}
 	if err != nil || policy != "" {
 		c.Session.Note(warning)
 	}

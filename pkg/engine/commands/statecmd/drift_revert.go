@@ -160,6 +160,7 @@ func (c *driftCheck) send(ctx context.Context, st *task.Stack, r *revert, id str
 	if req.Properties, err = redactor.Reveal(r.Update.Desired, live); err != nil {
 		return provider.Progress{}, redactor.Failure(err)
 	}
+	req.Reverting = true
 	req.Previous = maps.Clone(r.Update.Previous)
 	if len(r.SealedPrevious) > 0 {
 		if err := c.Unseal(ctx, r.SealedPrevious, &req.Previous); err != nil {

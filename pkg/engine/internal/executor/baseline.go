@@ -2,6 +2,8 @@ package executor
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -65,4 +67,10 @@ func recordBaseline(after, before *state.Resource, input runstore.OperationInput
 		// AWS may still be filling in properties, so one that is missing now is not known to be unset.
 		after.SetBaseline(after.ObservedProperties, false, nil)
 	}
+}
+
+// withheld returns the sorted names of the declared properties that a resource's baseline lacks. It returns none if there is no baseline.
+func withheld(r *state.Resource) []string {
+	isRead := func(name string) bool { return len(r.ObservedProperties) == 0 || r.ObservedProperties[name] != nil }
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.Properties)), isRead)
 }

@@ -75,13 +75,14 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 	case c.deleting:
 		progress, err = c.provider.Delete(ctx, c.request())
 	default:
-		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate && !c.awaiting {
+		hasBegun := c.awaiting || op.Exact.Repeats() || op.Exact.Releases()
+		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate && !hasBegun {
 			if op, err = e.readBeforeUpdate(ctx, o, c, op); err != nil {
 				return op, err
 			}
 		}
 		progress, err = startInTurn(ctx, c)
-		if declined(err) && len(input.Resend.Properties) > 0 {
+		if declined(err) && len(input.Resend.Properties) > 0 && !op.Exact.Repeats() {
 			input, op = withoutResend(input, op)
 			return e.callProvider(ctx, o, input, op, until)
 		}
@@ -110,9 +111,15 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 	if input.FinalSnapshot != "" && !provider.CanSnapshot(op.Type) {
 		return nil, failed(op, unsupportedSnapshot(op)), nil
 	}
+	if op.Exact.Releases() {
+		return releaseCall(o, input, req, before, chosen, until), op, nil
+	}
 	req.OwnStack = chosen.ownStack
-	if perr := lacksSecret(input, req); perr != nil {
-		return nil, failed(op, perr), nil
+	if req.OwnStack != nil && lacksSecret(input) {
+		return nil, failed(op, errSecretNeeded()), nil
+	}
+	if req.OwnStack != nil && req.OwnStack.Temporary {
+		op.Exact = cmp.Or(op.Exact, &runlog.Exact{})
 	}
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
 	if !input.Nested() { // The requests of a nested stack go to Slipway's own stores. Its run has those that matter.
@@ -252,6 +259,8 @@ func hasMoved(recorded, op runlog.Op) bool {
 // finishStage handles a provider's final response. That ends the operation, unless it has another stage.
 func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, progress provider.Progress) (_ runlog.Op, err error) {
 	switch {
+	case op.Exact.Releases():
+		return released(op, nil), nil
 	case c.deleting && progress.Skipped == "":
 		return e.beginStage(ctx, o, c, op, retry.StageDeleted)
 	case c.awaiting:
@@ -262,7 +271,7 @@ func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall
 
 	progress.NotInForce = progress.NotInForce.And(provider.UnclearItems(c.unclear)).And(c.input.Unrestored)
 	op, err = e.succeed(ctx, op, c.input, c.route, c.before, progress)
-	if err != nil || c.req.OwnStack == nil {
+	if err != nil || c.req.OwnStack == nil || c.req.OwnStack.Temporary {
 		return op, err
 	}
 	return markOwnStack(op, progress.OwnStack)
@@ -302,16 +311,24 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 		op = retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock))
 		return e.endUnansweredWait(ctx, o, c, e.reportUnknownOutcome(ctx, o, c, op, err))
 	}
+	if op.Exact.Releases() {
+		return released(op, err), nil
+	}
 	o.trail.End() // The requests of the cleanup would displace the one that has failed.
 	mark := c.markAfter(op, perr)
 	op, err = e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,
 		recorded: c.input.Recordable(), until: c.until, writes: c.input.Writes(),
-		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost, written: mark != nil,
-	}, c.withKeptDrift(ctx, op, err))
+		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable && !op.Exact.Repeats(), lockLost: o.lockLost, written: mark != nil,
+	}, afterRejection(op, c.withKeptDrift(ctx, op, err)))
 	switch {
-	case err != nil || mark == nil:
+	case err != nil || (mark == nil && !c.byCloudControl):
 		return op, err
+	case mark == nil:
+		if rejection := e.rejectionToRepeat(ctx, o, c, op); rejection != nil {
+			return e.repeatExactly(ctx, o, c, op, rejection)
+		}
+		return op, nil
 	case creates:
 		return e.keepCreated(ctx, c, op, perr, *mark)
 	}
@@ -396,6 +413,7 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	if !in.Creates() {
 		req.PhysicalID = before.PhysicalID
 		req.Unfinished = unfinished.Of(before)
+		req.Withheld = withheld(before)
 	}
 	if in.TakesOver && req.Unfinished == nil {
 		req.Unfinished = &provider.Unfinished{}

@@ -72,7 +72,8 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		perr = &unusable
 	}
 	perr = secrets.RedactPasswords(perr, req.Schema(), req.Properties, req.Previous)
-	op.Young = !perr.Undecided && retry.MayBeTooEarly(perr, op, call.writes, e.Clock.Now())
+	op.Young = !perr.Undecided && !op.Exact.Repeats() && retry.MayBeTooEarly(perr, op, call.writes, e.Clock.Now())
+	op.Unrecognized = op.Young && provider.Unrecognized(perr, runstore.InputOf(ctx).WrittenNames)
 	switch {
 	case perr.Code == provider.CodeStopped:
 		op.Code = codes.Stopped

@@ -244,6 +244,7 @@ func (e Executor) revertDrift(ctx context.Context, c *providerCall, unredacted p
 		}
 	}
 	c.req.Previous = drift.Overlay(c.req.Previous, previous)
+	c.req.Reverting = len(changed) == 0
 	kept := slices.DeleteFunc(slices.Collect(maps.Keys(previous)), func(name string) bool { return slices.Contains(changed, name) })
 	c.input.Substituted = &runstore.Substitution{Properties: kept, Entry: c.before}
 	c.provider = redactor.Guard(c.provider, desired, previous)

@@ -87,6 +87,7 @@ func (c *providerCall) outcome(ctx context.Context) (progress provider.Progress,
 func notRepeated(op runlog.Op) runlog.Op {
 	op.Status = runlog.OpSkipped
 	op.Handle = nil
+	op.Error = nil
 	op.Reason = runstore.ReasonNotRepeated
 	op.Code = codes.NotRepeated
 	return op

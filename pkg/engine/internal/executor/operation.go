@@ -143,7 +143,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 
 	o.trail = requestlog.Continue(op.Requests)
 	e.Sealing = e.Sealing.ForOperation(o.RunID, op)
-	op, err = e.callProvider(leased, o, input, op, now.Add(clock.Span(e.Clock)(o.Slice)))
+	op, err = e.callAndRelease(leased, o, input, op, now.Add(clock.Span(e.Clock)(o.Slice)))
 	if err != nil {
 		return runlog.Op{}, err
 	}
@@ -261,6 +261,7 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 	op.Former = last.Former
 	op.Overwritten = last.Overwritten
 	op.References = last.References
+	op.Exact = exactRetry(last)
 	op.OnlyReverts = input.TakesOver || (input.Revert != nil && input.Revert.Only)
 	if input.Uncounted {
 		op.Failures = last.Failures

@@ -6,7 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -22,8 +21,7 @@ func (e Executor) ownStackOf(input runstore.OperationInput, typeName string, bef
 		before = nil
 	}
 	mark := ownstack.Of(before)
-	unpatchable := input.Operation.Action == plan.ActionUpdate && resourcetype.Unpatchable(typeName, input.Properties)
-	if mark == nil && (routed && !input.OwnStack && !unpatchable || !ownstack.Eligible(typeName)) {
+	if mark == nil && (routed && !input.OwnStack || !ownstack.Eligible(typeName)) {
 		return nil
 	}
 	own := &provider.OwnStack{Properties: input.Recordable()}
@@ -50,22 +48,12 @@ func (e Executor) ownStackOf(input runstore.OperationInput, typeName string, bef
 	return own
 }
 
-// needsMoreThanPatch reports whether Cloud Control would leave out a part of an update. A rollback keeps its route, because it must not
-// depend on an import.
-func needsMoreThanPatch(input runstore.OperationInput, before *state.Resource) bool {
-	if input.Operation.Action != plan.ActionUpdate || input.Operation.Role().Undo {
-		return false
-	}
-
-	t := provider.Request{Type: input.Operation.Type, Registered: input.Schema}.Schema()
-	return len(ownstack.Unpatched(t, before, input.Recordable())) > 0
+// lacksSecret reports whether a stack's template would get "***" in place of a secret that the run does not have.
+func lacksSecret(input runstore.OperationInput) bool {
+	return input.Secrets != nil && jsonvalue.Contains(input.Properties, secret.Mask)
 }
 
-// lacksSecret returns an error if a stack's template would get "***" in place of a secret that the run does not have.
-func lacksSecret(input runstore.OperationInput, req provider.Request) *provider.Error {
-	if req.OwnStack == nil || input.Secrets == nil || !jsonvalue.Contains(input.Properties, secret.Mask) {
-		return nil
-	}
+func errSecretNeeded() *provider.Error {
 	return &provider.Error{
 		Kind: provider.KindInvalid, Code: "SecretNeeded", NoEffect: true,
 		Message: "CloudFormation needs all properties, and this run does not have one of their secrets: deploy again with the NoEcho parameters",

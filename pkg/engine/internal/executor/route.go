@@ -36,12 +36,15 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 	if route == provider.RouteCloudControl && input.Creates() {
 		p = e.withSDKCleanup(op.Type, p)
 	}
-	input.OwnStack = input.OwnStack || (route == provider.RouteCloudControl && needsMoreThanPatch(input, before))
+	chosen := input.OwnStack || ownstack.Of(before) != nil || err != nil
+	input.OwnStack = input.OwnStack || needsCloudFormation(input, op, before, route)
 	own := e.ownStackOf(input, op.Type, before, err == nil)
 	// CloudFormation sends nothing for an unchanged template. The values stay those of the template, so the stack does not drift.
 	if own == nil || (onlyResends(input) && err == nil) {
 		return choice{provider: workingstate.ReadingAdditions(e.Providers, input.Schema, p, route), route: route}, err
 	}
+	t := provider.Request{Type: op.Type, Registered: input.Schema}.Schema()
+	own.Temporary = !chosen && ownstack.CanBeTemporary(t, before, input.Recordable())
 	p, _, err = e.Providers.For(op.Type, provider.RouteCloudFormation, given)
 	return choice{provider: p, route: own.Route, ownStack: own}, err
 }
@@ -104,6 +107,10 @@ func withWayOut(perr *provider.Error, typeName string) *provider.Error {
 	}
 
 	advised := *perr
-	advised.Message += " (if CloudFormation accepts this change, pass --cloudformation " + typeName + ")"
+	advised.Message += wayOut(typeName)
 	return &advised
+}
+
+func wayOut(typeName string) string {
+	return " (if CloudFormation accepts this change, pass --cloudformation " + typeName + ")"
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
@@ -50,7 +51,7 @@ func (c routedChange) checkCloudControl() diag.Diagnostics {
 			"State the value that you want, or pass")
 	}
 	refusal := "Cloud Control will probably refuse the update of " + change.LogicalID
-	if paths := livemodel.Unsendable(t, desired); len(paths) > 0 {
+	if paths := livemodel.Unsendable(t, desired); len(paths) > 0 && !ownstack.CanBeTemporary(t, before, desired) {
 		warn(paths[0], refusal, "the handler requires "+strings.Join(paths, ", ")+", which Cloud Control neither reads nor accepts in an update", "Pass")
 	}
 	if paths := livemodel.ChangedIdentifier(t, before.Properties, desired); len(paths) > 0 {

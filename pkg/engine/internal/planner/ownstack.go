@@ -23,7 +23,8 @@ import (
 // choose that, and a resource that has such a stack passes the route on to its replacement. before may be nil.
 func PrefersOwnStack(o request.Options, logicalID, typeName string, before *state.Resource) bool {
 	inherited := ownstack.Of(before) != nil && before.ResourceType == typeName
-	return o.RecreateVia[logicalID] == "" && (inherited || o.CloudFormation.Match(typeName) && ownstack.Eligible(typeName))
+	required := before == nil && resourcetype.HandlersOf(typeName).NeedsStack
+	return o.RecreateVia[logicalID] == "" && (inherited || required || o.CloudFormation.Match(typeName) && ownstack.Eligible(typeName))
 }
 
 // checkOwnStack says that a create, an update or a replacement takes the last resort, and refuses one that can't.
@@ -37,23 +38,32 @@ func (c routedChange) checkOwnStack() diag.Diagnostics {
 		Severity: diag.Warning, Summary: change.LogicalID + " is deployed in a CloudFormation stack of its own",
 		Detail: "neither an SDK provider nor Cloud Control supports it",
 	}
+	var exact bool
 	switch {
 	case ownstack.Of(before) != nil:
 		note.Detail = "it was deployed in that way before"
 	case c.req.Options.CloudFormation.Match(change.Type):
 		note.Detail = "that route is chosen for " + change.Type
+	case resourcetype.HandlersOf(change.Type).NeedsStack:
+		note.Detail = "Cloud Control can't create it as the template says"
 	case c.reshards(change):
 		note.Detail = "only CloudFormation follows the UpdatePolicy " + resourcetype.OnlineResharding
 	case len(c.unpatched(change)) > 0:
+		exact = true
 		note.Detail = "Cloud Control would not apply the change of " + strings.Join(c.unpatched(change), ", ")
 	case resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]):
 		if change.Action != diff.ActionUpdate {
 			return nil // Cloud Control can create the replacement.
 		}
-		note.Detail = "Cloud Control can't update it while it has " + strings.Join(resourcetype.HandlersOf(change.Type).Unpatchable, " or ")
+		exact = true
+		note.Detail = "Cloud Control would reject the update, or change other settings too"
 	}
 	diags := diag.Diagnostics{note}
-	if change.Action == diff.ActionUpdate {
+	t, _ := c.facts.Types.Lookup(change.Type)
+	judged, desired := c.result.Judged(change.LogicalID, before, c.result.Desired[change.LogicalID])
+	if exact && ownstack.CanBeTemporary(t, judged, desired) {
+		diags[0].Summary = "CloudFormation updates " + change.LogicalID + " in a temporary stack"
+	} else if change.Action == diff.ActionUpdate {
 		diags = append(diags, c.checkImport(c.facts.Types, change.LogicalID, before)...)
 	}
 	// The rest of the template needs some room too.

@@ -55,7 +55,7 @@ func MayBeTooEarly(e *provider.Error, op runlog.Op, writes provider.Writes, now 
 // missesDependency reports whether a service has rejected a create or an update because it does not find a resource that the request
 // refers to. An error that names the operation's own resource does not count, because an earlier run has already seen that one.
 func missesDependency(op runlog.Op) bool {
-	if op.Action == plan.ActionDelete || op.Kind != plan.KindResource {
+	if op.Action == plan.ActionDelete || op.Kind != plan.KindResource || op.Exact.Repeats() {
 		return false
 	}
 	if op.Failures[causeConsistency] > 0 {

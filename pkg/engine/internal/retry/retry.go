@@ -89,6 +89,10 @@ var addressesPolicy = policy{limit: 15 * time.Minute, pause: inUsePolicy.pause}
 // only an upper bound, with room for later writes, and for a scaled clock, on which each try uses less of the window.
 var consistencyPolicy = policy{limit: 7 * time.Minute, pause: doubling(3*time.Second, 20*time.Second)}
 
+// unrecognizedPolicy is for such an error if nothing in it points to eventual consistency. Most of those are mistakes in the template, so the
+// operation fails within 20 seconds. The delays are 2, 4 and 8 seconds.
+var unrecognizedPolicy = policy{limit: 16 * time.Second, pause: doubling(2*time.Second, 8*time.Second)}
+
 // missingPolicy is for a resource that a service does not find, although this deployment has not written it. Another deploy may have
 // created it seconds ago. The limit is short, because a mistyped name gives the same error.
 var missingPolicy = policy{limit: 40 * time.Second, pause: doubling(3*time.Second, 20*time.Second)}
@@ -113,6 +117,8 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 		return inUsePolicy, true
 	case op.Error.Kind == provider.KindAlreadyExists && op.Stage == StageDeleted:
 		return nameTakenPolicy, true
+	case cause(op) == causeUnrecognized:
+		return unrecognizedPolicy, true
 	case cause(op) == causeConsistency:
 		return consistencyPolicy, true
 	case op.Young:
@@ -199,8 +205,14 @@ func Failures(op runlog.Op) map[provider.Kind]int {
 // causeConsistency is the cause of the errors that eventual consistency may explain. They share one count even if their kinds differ.
 const causeConsistency provider.Kind = "Young"
 
+// causeUnrecognized is the cause of those among them that are runlog.Op.Unrecognized.
+const causeUnrecognized provider.Kind = "Unrecognized"
+
 // cause returns the kind under which an operation's error is counted.
 func cause(op runlog.Op) provider.Kind {
+	if op.Young && op.Unrecognized {
+		return causeUnrecognized
+	}
 	if op.Young && op.Error.Kind != provider.KindPropagation {
 		return causeConsistency
 	}

@@ -26,6 +26,8 @@ type Overwritten struct {
 	Absent []string `json:"absent,omitempty"`
 	// Stopped is true if the resource was a stopped instance. Neither a retry nor the rollback starts it.
 	Stopped bool `json:"stopped,omitempty"`
+	// ByCloudFormation is true if the update took the exact route. Only then may its rollback import the resource too.
+	ByCloudFormation bool `json:"byCloudFormation,omitempty"`
 }
 
 // DecodeOverwritten returns the zero value if there is no document, or if it is damaged. The rollback then uses the earlier template.

@@ -2,8 +2,12 @@ package runstore
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -13,6 +17,7 @@ import (
 // Runs reads the headers and operations of runs, and names their executions. Its errors name the run.
 type Runs struct {
 	runlog.Store
+	Clock clock.Clock
 	// Executions reports which executions are still running.
 	Executions interface {
 		Running(ctx context.Context, name string) (bool, error)
@@ -56,6 +61,9 @@ func (r Runs) Operations(ctx context.Context, runID string) (map[string]runlog.O
 	return ops, nil
 }
 
+// visibleWithin is how long Step Functions may take to know an execution that has opened its run.
+const visibleWithin = 2 * time.Minute
+
 // Running reports whether the execution of a run may still be running.
 func (r Runs) Running(ctx context.Context, h runlog.Header) (bool, error) {
 	name, err := r.Execution(ctx, h)
@@ -63,6 +71,9 @@ func (r Runs) Running(ctx context.Context, h runlog.Header) (bool, error) {
 		return false, err
 	}
 	running, err := r.Executions.Running(ctx, name)
+	if errors.Is(err, execution.ErrUnknown) { // Only an execution opens a run.
+		return h.Status == runlog.StatusOpen && r.Clock.Now().Sub(h.StartedAt) < visibleWithin, nil
+	}
 	if err != nil {
 		return false, fmt.Errorf("describing the execution of run %s: %w", h.RunID, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -83,6 +84,7 @@ func (w Wave) LinkInput(done []runlog.Op) (in OperationInput, err error) {
 			return in, fmt.Errorf("reading the result of %s: %w", op.OpID, err)
 		}
 		scope.Resources[op.LogicalID] = diff.Readable(Resource(op.After))
+		in.WrittenNames = append(in.WrittenNames, physical.Last(op.PhysicalID))
 	}
 	if at := done[len(done)-1].FinishedAt; at.After(in.Written) {
 		in.Written = at

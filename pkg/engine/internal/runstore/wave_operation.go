@@ -144,6 +144,8 @@ type OperationInput struct {
 	// Written is when this deployment last wrote a resource that the operation refers to, or a role, a key or a policy. It is zero if
 	// it has written none.
 	Written time.Time `json:"written,omitzero"`
+	// WrittenNames has the names of the resources that the operation refers to, and that this run has written.
+	WrittenNames []string `json:"writtenNames,omitempty"`
 	// AccessWritten is when it last wrote a role, a key or a policy.
 	AccessWritten time.Time `json:"accessWritten,omitzero"`
 	// Uncounted is true if the previous failure does not count as an attempt, because what blocked the operation is gone.

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -155,3 +156,13 @@ func attachedTo(byID map[string]plan.Operation) map[string][]string {
 
 // predecessors returns the operations that one waits for. A revert waits for those of its dependencies even if they fail.
 func predecessors(op plan.Operation) []string { return slices.Concat(op.DependsOn, op.After) }
+
+// writtenNames returns the names of an operation's direct dependencies that this run has written.
+func (s *StackTurn) writtenNames(planned plan.Operation) (names []string) {
+	for _, d := range predecessors(s.byID[planned.ID]) {
+		if op := s.Ops[d]; op.PhysicalID != "" && !workingstate.WritesOf(op).Resource.IsZero() {
+			names = append(names, physical.Last(op.PhysicalID))
+		}
+	}
+	return names
+}

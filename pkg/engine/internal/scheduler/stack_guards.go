@@ -52,7 +52,7 @@ func (s *StackTurn) createsTargets(op plan.Operation) bool {
 		if !isList {
 			targets = []any{value}
 		}
-		if slot.Identifies(op.Type, name) && slices.ContainsFunc(targets, isExisting) {
+		if slot.Identifies(op.Type, name) && name != "PolicyName" && slices.ContainsFunc(targets, isExisting) {
 			return false
 		}
 	}

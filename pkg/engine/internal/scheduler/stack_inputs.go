@@ -114,6 +114,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	}
 	in.Written = written.Resource
 	in.AccessWritten = written.Access
+	in.WrittenNames = s.writtenNames(planned)
 	in.Uncounted = retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
 	if before != nil {

@@ -36,6 +36,7 @@ func mergeOverwritten(r plan.Replay, journal *state.Journal) error {
 			found := runstore.DecodeOverwritten(u.overwritten)
 			merged.Add(found, written)
 			merged.Stopped = merged.Stopped && found.Stopped
+			merged.ByCloudFormation = merged.ByCloudFormation || found.ByCloudFormation
 			written = slices.Concat(written, u.changed(), found.Properties())
 		}
 

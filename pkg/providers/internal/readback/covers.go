@@ -3,6 +3,7 @@ package readback
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
@@ -60,7 +61,18 @@ func (c comparison) covers(p *schema.Property, live, want any) bool {
 	case nil, map[string]any, []any:
 		return false
 	}
-	return fmt.Sprint(live) == fmt.Sprint(want)
+	return fmt.Sprint(live) == fmt.Sprint(want) || sameNumber(p, live, want)
+}
+
+// sameNumber reports whether two values of a numeric property are equal, as 3.0 and 3 are. In a text, such as a version, they differ.
+func sameNumber(p *schema.Property, a, b any) bool {
+	if p == nil || (p.Kind != schema.KindNumber && p.Kind != schema.KindInteger) {
+		return false
+	}
+
+	x, errX := strconv.ParseFloat(fmt.Sprint(a), 64)
+	y, errY := strconv.ParseFloat(fmt.Sprint(b), 64)
+	return errX == nil && errY == nil && x == y
 }
 
 // matched reports whether each desired item is covered by a different live item.

@@ -3,6 +3,7 @@
 package realaccount
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/awsemulated"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
@@ -75,6 +78,9 @@ func Run(ctx context.Context, o Options, suite string, cases []Case, out io.Writ
 	if err != nil {
 		return fmt.Errorf("ONLY is not a valid regular expression: %w", err)
 	}
+	if awsemulated.Program() != "" {
+		return runOnEmulator(ctx, o.Dir, suite, slices.DeleteFunc(cases, func(c Case) bool { return !only.MatchString(c.Name) }), out)
+	}
 	chosen, leftOut := choose(cases, only, o.Expensive)
 	if !o.Clean {
 		fmt.Fprintf(out, "%s: %d cases run in %s and %d are left out. They cost at most about %.2f US dollars.\n", suite, len(chosen), Region, len(leftOut), cost(chosen))
@@ -91,7 +97,8 @@ func Run(ctx context.Context, o Options, suite string, cases []Case, out io.Writ
 	if err := s.clean(ctx, out); err != nil || o.Clean {
 		return err
 	}
-	r := report{path: filepath.Join(dir, suite+".md"), suite: suite, session: s, started: time.Now(), planned: len(chosen), leftOut: leftOut}
+	where := cmp.Or(aws.ToString(s.Config.BaseEndpoint), "AWS") + ", in account " + s.Account
+	r := report{path: filepath.Join(dir, suite+".md"), suite: suite, where: where, started: time.Now(), planned: len(chosen), leftOut: leftOut}
 	for _, c := range chosen {
 		started := time.Now()
 		failure := c.Run(s)
@@ -103,14 +110,7 @@ func Run(ctx context.Context, o Options, suite string, cases []Case, out io.Writ
 			return err
 		}
 	}
-	if err := r.write(); err != nil {
-		return err
-	}
-	fmt.Fprintln(out, "The report is in", r.path)
-	if r.failed > 0 {
-		return fmt.Errorf("%d of %d cases have failed", r.failed, len(chosen))
-	}
-	return nil
+	return r.finish(out)
 }
 
 var accountID = regexp.MustCompile(`^\d{12}$`)
@@ -143,7 +143,7 @@ func confirm(ctx context.Context, account string) (*Session, error) {
 // report is the outcome of a suite. It is written after each case, so that even a killed run leaves a report.
 type report struct {
 	path, suite     string
-	session         *Session
+	where           string
 	started         time.Time
 	planned, failed int
 	rows, leftOut   []string
@@ -159,14 +159,22 @@ func (r *report) add(name string, took time.Duration, failure error) {
 }
 
 func (r *report) write() error {
-	where := "AWS"
-	if endpoint := r.session.Config.BaseEndpoint; endpoint != nil {
-		where = *endpoint
-	}
-	text := fmt.Sprintf("# %s on %s\n\nAccount %s, %s, started at %s. %d of %d cases have run, and %d have failed.\n\n| case | time | result |\n|---|---|---|\n%s\n",
-		r.suite, where, r.session.Account, Region, r.started.UTC().Format(time.RFC3339), len(r.rows), r.planned, r.failed, strings.Join(r.rows, "\n"))
+	text := fmt.Sprintf("# %s on %s\n\n%s, started at %s. %d of %d cases have run, and %d have failed.\n\n| case | time | result |\n|---|---|---|\n%s\n",
+		r.suite, r.where, Region, r.started.UTC().Format(time.RFC3339), len(r.rows), r.planned, r.failed, strings.Join(r.rows, "\n"))
 	if len(r.leftOut) > 0 {
 		text += "\n## Left out\n\n- " + strings.Join(r.leftOut, "\n- ") + "\n"
 	}
 	return os.WriteFile(r.path, []byte(text), 0o600)
+}
+
+// finish writes the report, and returns an error if a case has failed.
+func (r *report) finish(out io.Writer) error {
+	if err := r.write(); err != nil {
+		return err
+	}
+	fmt.Fprintln(out, "The report is in", r.path)
+	if r.failed > 0 {
+		return fmt.Errorf("%d of %d cases have failed", r.failed, r.planned)
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package apigatewayv2
 
 import (
 	"context"
+	"maps"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
@@ -100,6 +101,14 @@ func findAPI(ctx context.Context, c *call) (sdk.Found, error) {
 	}
 }
 
+// corsResets returns the values that clear the lists and the permission that the previous CORS configuration had. UpdateApi keeps a field
+// that it is not sent, so a removed origin would stay allowed.
+func corsResets(c *call) map[string]any {
+	resets := map[string]any{"AllowCredentials": false, "AllowHeaders": []any{}, "AllowMethods": []any{}, "AllowOrigins": []any{}, "ExposeHeaders": []any{}}
+	maps.DeleteFunc(resets, func(name string, _ any) bool { return sdk.Dig(c.Previous, "CorsConfiguration/"+name) == nil })
+	return resets
+}
+
 func putCors(ctx context.Context, c *call) error {
 	if !c.Has("CorsConfiguration") {
 		_, err := c.Client.DeleteCorsConfiguration(ctx, &apigatewayv2.DeleteCorsConfigurationInput{ApiId: &c.PhysicalID})
@@ -109,7 +118,8 @@ func putCors(ctx context.Context, c *call) error {
 		return err
 	}
 	in := apigatewayv2.UpdateApiInput{ApiId: &c.PhysicalID}
-	if err := sdk.Into(c.Properties, &in, nil, "CorsConfiguration"); err != nil {
+	cors := sdk.Filled(c.Properties["CorsConfiguration"], corsResets(c))
+	if err := sdk.Into(map[string]any{"CorsConfiguration": cors}, &in, nil, "CorsConfiguration"); err != nil {
 		return err
 	}
 	_, err := c.Client.UpdateApi(ctx, &in)

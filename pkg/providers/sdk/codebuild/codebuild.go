@@ -37,6 +37,13 @@ func project() mapped.Kind {
 		KeyOf:      func(id string) doc { return doc{"names": []any{id}} },
 		Attributes: mapped.Templates{"Arn": "{.arn}", "Id": "{id}"},
 		Renames:    sdk.Renames{"Visibility": "projectVisibility"},
+		Sending: func(_ context.Context, c *call, in doc) error {
+			// CodeBuild rejects a report mode unless the source reports statuses, so CloudFormation leaves it out.
+			if in["BuildBatchConfig"] != nil && !mapped.True(c.Properties, "Source/ReportBuildStatus") {
+				in["BuildBatchConfig"] = mapped.Object(in, "BuildBatchConfig", "BatchReportMode")
+			}
+			return nil
+		},
 		Reading: func(_ context.Context, _ *call, p doc) error {
 			mapped.Default(p, "BadgeEnabled", mapped.True(p, "badge/badgeEnabled"))
 			if hook := mapped.Object(p, "webhook"); len(hook) > 0 {

@@ -63,6 +63,9 @@ func putKinesis(ctx context.Context, c *call) error {
 		}
 	}
 	precision := types.ApproximateCreationDateTimePrecision(sdk.Text(now["ApproximateCreationDateTimePrecision"]))
+	if precision == "" && was == is && sdk.Dig(c.Previous, "KinesisStreamSpecification/ApproximateCreationDateTimePrecision") != nil {
+		precision = types.ApproximateCreationDateTimePrecisionMillisecond
+	}
 	switch {
 	case was != is && streaming(live[was]):
 		_, err = c.Client.DisableKinesisStreamingDestination(ctx, &dynamodb.DisableKinesisStreamingDestinationInput{TableName: &c.PhysicalID, StreamArn: &was})

@@ -86,10 +86,15 @@ func timeToLive(ctx context.Context, c *call) (string, error) {
 	return "", nil
 }
 
+const defaultRecoveryDays = 35
+
 func putRecovery(ctx context.Context, c *call) error {
 	spec := types.PointInTimeRecoverySpecification{PointInTimeRecoveryEnabled: aws.Bool(false)}
 	if given := object(c.Properties["PointInTimeRecoverySpecification"]); sdk.Text(given["PointInTimeRecoveryEnabled"]) == "true" {
 		spec.PointInTimeRecoveryEnabled = nil
+		if sdk.Dig(c.Previous, "PointInTimeRecoverySpecification/RecoveryPeriodInDays") != nil {
+			spec.RecoveryPeriodInDays = aws.Int32(defaultRecoveryDays) // DynamoDB keeps a period that a request lacks.
+		}
 		if err := sdk.Into(given, &spec, nil); err != nil {
 			return err
 		}

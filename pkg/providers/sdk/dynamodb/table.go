@@ -73,6 +73,9 @@ func createTable(ctx context.Context, c *call) (string, error) {
 	if len(indexes) > 0 {
 		properties["GlobalSecondaryIndexes"] = indexes
 	}
+	if len(jsonvalue.Objects(properties["LocalSecondaryIndexes"])) == 0 { // DynamoDB rejects an empty list.
+		properties["LocalSecondaryIndexes"] = nil
+	}
 	if stream := object(c.Properties["StreamSpecification"]); stream != nil {
 		stream = collections.Omit(stream, "ResourcePolicy", "Tags")
 		stream["StreamEnabled"] = true

@@ -186,7 +186,7 @@ func moveAttachment(ctx context.Context, c *call) error {
 		}
 	}
 	err = attach(ctx, c, gateway)
-	if errorKinds.IsKind(err, provider.KindAlreadyExists) {
+	if err != nil {
 		if state, readErr := attachment(ctx, c, gateway); readErr == nil && state != "" {
 			return nil // An earlier call attached the gateway, but its response was lost.
 		}

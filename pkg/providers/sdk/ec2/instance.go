@@ -19,7 +19,7 @@ import (
 )
 
 // launchedWith lists the properties that are passed unchanged to RunInstances and never updated.
-var launchedWith = strings.Fields(`AdditionalInfo BlockDeviceMappings CpuOptions EnclaveOptions HibernationOptions ImageId Ipv6AddressCount Ipv6Addresses
+var launchedWith = strings.Fields(`AdditionalInfo CpuOptions EnclaveOptions HibernationOptions ImageId Ipv6AddressCount Ipv6Addresses
 	KernelId KeyName LaunchTemplate LicenseSpecifications NetworkInterfaces PrivateDnsNameOptions PrivateIpAddress RamdiskId SecurityGroups SubnetId`)
 
 // placedBy lists the properties that RunInstances takes inside Placement.
@@ -85,7 +85,7 @@ func runInstance(ctx context.Context, c *call) (string, error) {
 		in.TagSpecifications = append(in.TagSpecifications, types.TagSpecification{ResourceType: types.ResourceTypeVolume, Tags: own})
 	}
 	values := c.Given(append(strings.Fields(`CreditSpecification DisableApiTermination EbsOptimized InstanceInitiatedShutdownBehavior InstanceType
-		MetadataOptions SecurityGroupIds UserData`), launchedWith...)...)
+		BlockDeviceMappings MetadataOptions SecurityGroupIds UserData`), launchedWith...)...)
 	if placement := c.Given(placedBy...); len(placement) > 0 {
 		values["Placement"] = placement
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
@@ -51,10 +52,28 @@ func instanceFacets() []sdk.Facet[*ec2.Client] {
 			}
 			return sdk.Err(sdk.Submit(ctx, c.Client.ModifyInstanceMetadataOptions, &ec2.ModifyInstanceMetadataOptionsInput{InstanceId: &c.PhysicalID}, options, nil))
 		}},
+		{Properties: []string{"BlockDeviceMappings"}, Created: true, Put: putDiskDeletion},
 		tags(),
 		{Properties: whileStopped, Created: true, Defaults: map[string]any{"EbsOptimized": false, "UserData": ""}, Put: putWhileStopped},
 		{Properties: []string{"CreditSpecification"}, Created: true, Put: putCredits},
 	}
+}
+
+// putDiskDeletion sends the DeleteOnTermination of each disk that states one. Any other change of a disk replaces the instance.
+func putDiskDeletion(ctx context.Context, c *call) error {
+	in := ec2.ModifyInstanceAttributeInput{InstanceId: &c.PhysicalID}
+	for _, disk := range jsonvalue.Objects(c.Properties["BlockDeviceMappings"]) {
+		if deletes := sdk.Dig(disk, "Ebs/DeleteOnTermination"); deletes != nil {
+			in.BlockDeviceMappings = append(in.BlockDeviceMappings, types.InstanceBlockDeviceMappingSpecification{
+				DeviceName: new(sdk.Text(disk["DeviceName"])),
+				Ebs:        &types.EbsInstanceBlockDeviceSpecification{DeleteOnTermination: new(sdk.Text(deletes) == "true")},
+			})
+		}
+	}
+	if len(in.BlockDeviceMappings) == 0 {
+		return nil
+	}
+	return sdk.Err(c.Client.ModifyInstanceAttribute(ctx, &in))
 }
 
 func putInstanceAttribute(ctx context.Context, c *call, name string) error {

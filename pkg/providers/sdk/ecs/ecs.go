@@ -15,6 +15,8 @@ func Service() sdk.Set {
 	const invalid, client = "InvalidParameterException", "ClientException"
 	return mapped.Service("ecs", []mapped.Refusal{
 		{Code: "ClusterNotFoundException", Is: provider.KindNotFound},
+		{Code: client, Saying: "Cluster was not ACTIVE", Is: provider.KindNotFound},
+		{Code: invalid, Saying: "Cluster was not ACTIVE", Is: provider.KindNotFound},
 		{Code: "ServiceNotFoundException", Is: provider.KindNotFound},
 		{Code: "ServiceNotActiveException", Is: provider.KindNotFound},
 		{Code: client, Saying: "Unable to describe task definition", Is: provider.KindNotFound},

@@ -121,8 +121,8 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 }
 
 // deploymentConfiguration returns the configuration to send. A field that is removed from the template keeps its current value, in ECS and
-// in CloudFormation (see resourcetype.Facts). This function makes three exceptions. It clears LifecycleHooks if that field is removed, and
-// it resets the removed options of the circuit breaker. In a rollback, it resets every field that the failed update added.
+// in CloudFormation (see resourcetype.Facts). This function makes three exceptions. It clears Alarms and LifecycleHooks if they are removed,
+// and it resets the removed options of the circuit breaker. In a rollback, it resets every field that the failed update added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{
 		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
@@ -133,7 +133,7 @@ func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 		off["MinimumHealthyPercent"] = 0
 	}
 	maps.DeleteFunc(off, func(name string, _ any) bool {
-		return sdk.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil || !c.Undoing && name != "LifecycleHooks"
+		return sdk.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil || !c.Undoing && name != "Alarms" && name != "LifecycleHooks"
 	})
 	return sdk.Rewrite(sdk.Filled(c.Properties["DeploymentConfiguration"], off), "DeploymentCircuitBreaker", func(breaker any) any {
 		return sdk.Filled(breaker, breakerResets(c))

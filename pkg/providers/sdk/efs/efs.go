@@ -105,6 +105,9 @@ func accessPoint() mapped.Kind {
 		Sending: func(_ context.Context, c *mapped.Call, in mapped.Doc) error {
 			mapped.Move(in, "AccessPointTags", "Tags")
 			mapped.Default(in, "ClientToken", *c.AttemptToken())
+			if len(mapped.Object(in, "RootDirectory")) == 0 { // The CDK writes an empty object by default.
+				delete(in, "RootDirectory")
+			}
 			return nil
 		},
 	}

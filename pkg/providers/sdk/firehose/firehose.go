@@ -111,7 +111,7 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 	}
 	in := doc{"CurrentDeliveryStreamVersionId": s["VersionId"], "DestinationId": mapped.Text(s, "Destinations/0/DestinationId")}
 	var failed doc
-	if c.Undoing {
+	if c.Undoing || c.Reverting {
 		failed = c.Previous
 	}
 	for name := range strings.FieldsSeq(destinations) {
@@ -136,8 +136,8 @@ func keepPartitioning(in, described doc) {
 }
 
 // update converts the desired destination settings (now) to the form that UpdateDestination takes. Firehose merges the request into the
-// current configuration, so a setting that the template removes keeps its value, as in CloudFormation. A rollback is different: "before"
-// then has the settings of the failed update, and each setting that the failed update added is reset to its default.
+// current configuration, so a setting that the template removes keeps its value, as in CloudFormation. A rollback and the revert of
+// drift are different: "before" then has the settings to go back from, and each of those that now lacks is reset to its default.
 // https://docs.aws.amazon.com/firehose/latest/APIReference/API_UpdateDestination.html
 func update(before, now doc) doc {
 	off := doc{"Enabled": false}

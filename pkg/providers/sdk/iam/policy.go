@@ -3,6 +3,7 @@ package iam
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
@@ -16,6 +17,9 @@ func policy() sdk.Kind[*iam.Client] {
 	return sdk.Kind[*iam.Client]{
 		Type: "AWS::IAM::Policy", Identity: sdk.ByPut,
 		Create: func(ctx context.Context, c *call) (string, error) {
+			if err := checkPrincipals(ctx, c); err != nil {
+				return "", err
+			}
 			for _, k := range inlineOn {
 				if names := sdk.Texts(c.Properties[k.property]); len(names) > 0 {
 					return c.Text("PolicyName"), k.put(ctx, c, names[0])
@@ -28,6 +32,9 @@ func policy() sdk.Kind[*iam.Client] {
 			Put: func(ctx context.Context, c *call) error {
 				if c.Previous == nil {
 					return putOnOthers(ctx, c)
+				}
+				if err := checkPrincipals(ctx, c); err != nil {
+					return err
 				}
 				if !c.Changed("PolicyName") {
 					return move(ctx, c, inlineOn, c.Changed("PolicyDocument"))
@@ -103,33 +110,10 @@ func removePolicy(ctx context.Context, c *call) (notFound error) {
 func readPolicy(ctx context.Context, c *call) (sdk.Live, error) {
 	name := policyName(c)
 	properties := map[string]any{"PolicyName": *name}
-	get := map[string]func(string) (*string, error){
-		"Roles": func(principal string) (*string, error) {
-			out, err := c.Client.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &principal, PolicyName: name})
-			if err != nil {
-				return nil, err
-			}
-			return out.PolicyDocument, nil
-		},
-		"Users": func(principal string) (*string, error) {
-			out, err := c.Client.GetUserPolicy(ctx, &iam.GetUserPolicyInput{UserName: &principal, PolicyName: name})
-			if err != nil {
-				return nil, err
-			}
-			return out.PolicyDocument, nil
-		},
-		"Groups": func(principal string) (*string, error) {
-			out, err := c.Client.GetGroupPolicy(ctx, &iam.GetGroupPolicyInput{GroupName: &principal, PolicyName: name})
-			if err != nil {
-				return nil, err
-			}
-			return out.PolicyDocument, nil
-		},
-	}
 	for _, k := range inlineOn {
 		var have []string
 		for _, principal := range sdk.Texts(c.Known(k.property)) {
-			document, err := get[k.property](principal)
+			document, err := getInline(ctx, c, k.property, principal)
 			if errorKinds.IsKind(err, provider.KindNotFound) {
 				continue
 			}
@@ -147,4 +131,38 @@ func readPolicy(ctx context.Context, c *call) (sdk.Live, error) {
 		return sdk.Live{}, sdk.NotFound("inline policy", *name)
 	}
 	return sdk.Live{Properties: properties, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+}
+
+// getInline returns the document of the policy on one principal. property is the one that lists the principal.
+func getInline(ctx context.Context, c *call, property, principal string) (*string, error) {
+	switch property {
+	case "Roles":
+		out, err := c.Client.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &principal, PolicyName: policyName(c)})
+		return cmp.Or(out, &iam.GetRolePolicyOutput{}).PolicyDocument, err
+	case "Users":
+		out, err := c.Client.GetUserPolicy(ctx, &iam.GetUserPolicyInput{UserName: &principal, PolicyName: policyName(c)})
+		return cmp.Or(out, &iam.GetUserPolicyOutput{}).PolicyDocument, err
+	}
+	out, err := c.Client.GetGroupPolicy(ctx, &iam.GetGroupPolicyInput{GroupName: &principal, PolicyName: policyName(c)})
+	return cmp.Or(out, &iam.GetGroupPolicyOutput{}).PolicyDocument, err
+}
+
+// checkPrincipals fails if a principal that is about to get the policy has another one of the same name, as CloudFormation does.
+func checkPrincipals(ctx context.Context, c *call) error {
+	for _, k := range inlineOn {
+		arriving := sdk.Texts(c.Properties[k.property])
+		if strings.EqualFold(*formerName(c), *policyName(c)) {
+			arriving = sdk.Without(arriving, sdk.Texts(c.Previous[k.property]))
+		}
+
+		get := func(ctx context.Context, _ *call, principal string) (*string, error) {
+			document, err := getInline(ctx, c, k.property, principal)
+			return document, gone(err)
+		}
+		on := sdk.PolicyOn[*iam.Client]{Property: k.property, What: "principal", Get: get}
+		if err := on.CheckTargets(ctx, c, arriving); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -68,7 +68,7 @@ func stream() mapped.Kind {
 				return nil
 			}
 			if err = r.Do(ctx, c, due.operation, due.in); err != nil {
-				return err
+				return dailyLimit(c, due, err)
 			}
 			c.Note("sent", due.String())
 			c.Note("unseen", "")
@@ -114,6 +114,17 @@ func isStale(c *mapped.Call, live doc) bool {
 const provisioned = "PROVISIONED"
 
 func modeOf(s doc) string { return cmp.Or(mapped.Text(s, "StreamModeDetails/StreamMode"), provisioned) }
+
+// dailyLimit ends the retries of a change of mode after a minute. Kinesis reports its daily limit in the same words as throttling.
+func dailyLimit(c *mapped.Call, due change, err error) error {
+	switch {
+	case due.operation != "UpdateStreamMode" || !sdk.Says(err, "Rate exceeded for stream"):
+		return err
+	case c.Since("mode refused") < time.Minute:
+		return sdk.ErrWait
+	}
+	return sdk.Invalid("Kinesis changes the mode of a stream only twice in 24 hours: keep the current StreamMode until then")
+}
 
 // capacity returns the next change of the stream mode or shard count. One call can at most double or halve the shards.
 // https://docs.aws.amazon.com/kinesis/latest/APIReference/API_UpdateShardCount.html

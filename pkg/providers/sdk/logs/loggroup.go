@@ -40,7 +40,7 @@ func logGroup() sdk.Kind[*cloudwatchlogs.Client] {
 			{Properties: []string{"DataProtectionPolicy"}, Put: sdk.PutOrRemove("DataProtectionPolicy",
 				sdk.PutByID((*cloudwatchlogs.Client).PutDataProtectionPolicy, "LogGroupIdentifier",
 					sdk.Renames{"DataProtectionPolicy": "PolicyDocument"}, "DataProtectionPolicy"),
-				sdk.CallByID((*cloudwatchlogs.Client).DeleteDataProtectionPolicy, "LogGroupIdentifier"))},
+				removeDataProtection)},
 			{Properties: []string{"FieldIndexPolicies"}, Put: putIndexPolicy},
 			{
 				Properties: []string{"BearerTokenAuthenticationEnabled"}, Defaults: map[string]any{"BearerTokenAuthenticationEnabled": false},
@@ -148,4 +148,10 @@ func readLogGroup(ctx context.Context, c *call) (sdk.Live, error) {
 		}
 	}
 	return sdk.Live{Properties: properties, Attributes: map[string]any{"Arn": arnOf(group) + ":*", "LogGroupArn": arnOf(group)}}, nil
+}
+
+// removeDataProtection succeeds if the policy is gone already. Logs reports that like a missing group, which the read that follows finds.
+func removeDataProtection(ctx context.Context, c *call) error {
+	_, err := c.Client.DeleteDataProtectionPolicy(ctx, &cloudwatchlogs.DeleteDataProtectionPolicyInput{LogGroupIdentifier: &c.PhysicalID})
+	return errorKinds.Unless(err, provider.KindNotFound)
 }

@@ -47,6 +47,8 @@ func parameters(c *call, stage string) doc {
 		switch {
 		case name == "InputTemplate":
 			mapped.Default(fields, name, "")
+		case stage == "Source" && name != "FilterCriteria" && !c.Undoing:
+			// CloudFormation keeps the source's settings. An empty object would clear the window, which a large batch needs.
 		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
 			// Clear the removed field by sending an empty object. The service accepts the field only if the pipe's source, enrichment or
 			// target is still the same kind of resource as before.

@@ -87,7 +87,6 @@ func nothing(context.Context, *call) error { return nil }
 // facets returns the groups of bucket properties that have their own API calls, in the order in which they are applied. Replication appears
 // twice, because it requires versioning. It is removed before versioning changes, and set after that. Object Lock also requires versioning.
 func facets() []sdk.Facet[*s3.Client] {
-	replicate := put((*s3.Client).PutBucketReplication, "ReplicationConfiguration")
 	end := drop((*s3.Client).DeleteBucketReplication)
 	list := []sdk.Facet[*s3.Client]{
 		{Properties: []string{"OwnershipControls", "PublicAccessBlockConfiguration", "AccessControl"}, Put: busy(putAccess)},
@@ -98,7 +97,7 @@ func facets() []sdk.Facet[*s3.Client] {
 			Defaults: map[string]any{"VersioningConfiguration": map[string]any{"Status": "Suspended"}},
 		},
 		{Properties: []string{"ObjectLockConfiguration", "ObjectLockEnabled"}, Put: busy(putLock)},
-		{Properties: []string{"ReplicationConfiguration"}, Put: busy(sdk.PutOrRemove("ReplicationConfiguration", replicate, nothing))},
+		{Properties: []string{"ReplicationConfiguration"}, Put: busy(sdk.PutOrRemove("ReplicationConfiguration", putReplication, nothing))},
 	}
 	for _, k := range configurations() {
 		list = append(list, sdk.Facet[*s3.Client]{Properties: []string{k.property}, Put: busy(sdk.PutOrRemove(k.property, k.put, k.drop))})
@@ -351,4 +350,16 @@ func putInventories(ctx context.Context, c *call) error {
 		}
 	}
 	return nil
+}
+
+// putReplication gives the empty prefix to a rule that has neither a prefix nor a filter, as CloudFormation does. S3 rejects such a rule.
+func putReplication(ctx context.Context, c *call) error {
+	complete := *c
+	complete.Properties = sdk.Rewrite(c.Properties, "ReplicationConfiguration/Rules/*", func(rule any) any {
+		if object(rule)["Filter"] != nil {
+			return rule
+		}
+		return sdk.Filled(rule, map[string]any{"Prefix": ""})
+	})
+	return put((*s3.Client).PutBucketReplication, "ReplicationConfiguration")(ctx, &complete)
 }

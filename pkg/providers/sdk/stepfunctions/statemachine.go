@@ -56,6 +56,9 @@ func stateMachine() sdk.Kind[clients] {
 				},
 				Put: func(ctx context.Context, c *call) error {
 					values := c.Changes(append([]string{"RoleArn"}, configurations...)...)
+					if logging := values["LoggingConfiguration"]; logging != nil && sdk.Dig(c.Previous, "LoggingConfiguration/Level") != nil {
+						values["LoggingConfiguration"] = sdk.Filled(logging, map[string]any{"Level": "OFF"}) // The service keeps a level that it is not sent.
+					}
 					in := sfn.UpdateStateMachineInput{StateMachineArn: &c.PhysicalID}
 					if slices.ContainsFunc(definitionProperties, c.Changed) || c.Changed("EncryptionConfiguration") {
 						text, err := definition(ctx, c, c.Properties)

@@ -65,6 +65,13 @@ func webACL() mapped.Kind {
 				match[plain] = string(raw)
 			}
 		}
+		// WAF rejects an empty map.
+		if len(mapped.Object(in, "AssociationConfig/RequestBody")) == 0 {
+			delete(in, "AssociationConfig")
+		}
+		if len(mapped.Object(in, "CustomResponseBodies")) == 0 {
+			delete(in, "CustomResponseBodies")
+		}
 		if mapped.Creating(c) {
 			return nil
 		}
