@@ -130,7 +130,8 @@ func TestAChangeThatCloudControlWouldNotMakeGoesThroughCloudFormation(t *testing
 
 		live := w.cloud.live[w.record("App").Resources["It"].PhysicalID].Properties[c.property]
 		same(w, "the live value", fmt.Sprint(c.is), fmt.Sprint(live))
-		same(w, "the stacks in CloudFormation", 1, len(f.Existing()))
+		same(w, "the stacks that are left", 0, len(f.Existing()))
+		same(w, "the imports and updates", 2, f.ChangeSets())
 	}
 }
 

@@ -36,7 +36,7 @@ func (w *world) hasOnly(f *ownStacks, description string) {
 	same(w, "the description in the state", any(description), r.Properties["Description"])
 	same(w, "the route", string(provider.RouteCloudControl), r.ProvisionedBy)
 	same(w, "the mark", nil, ownstack.Of(r))
-	f.retains(w.T, 0)
+	equal(w, 0, len(f.Existing()), "%d stacks are left")
 }
 
 func (w *world) tells(h runlog.Header, want string) {
@@ -84,7 +84,7 @@ func TestARollbackImportsOnlyToUndoWhatCloudFormationHasMade(t *testing.T) {
 		w.failed(w.deploy(failing, noRollback))
 		w.cloud.script("update It", script{fails: fails(provider.KindInvalid)})
 
-		w.failed(w.rollback())
+		w.is(runlog.ResultPartial, w.rollback())
 
 		equal(t, 0, f.ChangeSets(), "there are %d change sets")
 	})

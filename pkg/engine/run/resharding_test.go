@@ -75,7 +75,8 @@ func TestAFailedReshardingReplacesNothing(t *testing.T) {
 }
 
 func TestOtherShardsWithoutThePolicyReplaceACacheOnlyWithConsent(t *testing.T) {
-	w, _, _ := withShardedCache(t)
+	w, f, _ := withShardedCache(t)
+	f.Replaces = "Conditional"
 	w.cloud.script("update Cache", script{fails: notUpdatable})
 	next := one("Cache", shardedCache(2, false))
 

@@ -38,7 +38,8 @@ func TestOnAnAccount(t *testing.T) {
 	var all []realaccount.Case
 	for _, c := range cases {
 		// Rounds is how many resources the test creates. Each check in lifeCycle creates one, and two of those checks create a second one.
-		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 2}
+		// checkFields creates one too.
+		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 3}
 		for _, n := range c.Needs {
 			one.Types = append(one.Types, n.Type)
 			if !slices.ContainsFunc(services.Coverage(), func(covered sdk.Coverage) bool { return covered.Type == n.Type }) {
@@ -55,10 +56,8 @@ func TestOnAnAccount(t *testing.T) {
 
 func lifeOnAccount(t *testing.T, s *realaccount.Session, c Case) error {
 	var failures []error
-	for _, k := range checks {
-		if !slices.Contains(lifeCycle, k.name) {
-			continue
-		}
+	chosen := slices.DeleteFunc(slices.Clone(checks), func(k check) bool { return !slices.Contains(lifeCycle, k.name) })
+	for _, k := range append(chosen, check{"fields", (*life).checkFields}) {
 		l := &life{lab: labAt(t, s.Config), c: c}
 		open := l.open
 		l.open = func(typeName string) provider.Provider {

@@ -32,7 +32,7 @@ var unobserved = map[string][]string{
 		"DynamoDB::GlobalTable Replicas.ReplicaStreamSpecification",
 	},
 	"needs a value that fits the rest": {
-		"DynamoDB::GlobalTable Replicas.Region", "DynamoDB::GlobalTable Replicas.GlobalSecondaryIndexes",
+		"CodeBuild::Project BuildBatchConfig.BatchReportMode", "DynamoDB::GlobalTable Replicas.Region", "DynamoDB::GlobalTable Replicas.GlobalSecondaryIndexes",
 		"EC2::SecurityGroup SecurityGroupIngress.SourceSecurityGroupOwnerId", "SecretsManager::Secret GenerateSecretString.SecretStringTemplate",
 	},
 	"has one value": {"EC2::LaunchTemplate TagSpecifications.ResourceType", "S3::Bucket ObjectLockConfiguration.ObjectLockEnabled"},

@@ -209,7 +209,7 @@ func TestResponsesForFileSystemsServicesAndScalableTargets(t *testing.T) {
 			`{"ThroughputMode":"provisioned","ProvisionedThroughputInMibps":1.5}`)
 		runScript(t, req, "",
 			system("available"), exchange{"UpdateFileSystem", "1.5", "{}"}, system("updating"), system("available"),
-			system("available"))
+			exchange{"DescribeFileSystems", "", strings.Replace(system("available").response, "1.0", "1.5", 1)})
 	})
 	// Recorded check: cfn-ecs-fargate-service-in-place-update-retained-replacement-then-inactive
 	t.Run("a service that is deleted again is followed while it drains", func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 var (
 	stopJSON = jsonError("UnsupportedOperationException stop")
 	stopXML  = xmlError("UnsupportedOperation stop")
+	stopS3   = "<Error><Code>UnsupportedOperation</Code><Message>stop</Message></Error>"
 )
 
 func TestARequestHasWhatCloudFormationAddsOrDrops(t *testing.T) {
@@ -36,7 +37,7 @@ func TestARequestHasWhatCloudFormationAddsOrDrops(t *testing.T) {
 		},
 		"a replication rule gets the empty prefix": {
 			updating("AWS::S3::Bucket", "b", `{}`, `{"ReplicationConfiguration": {"Role": "r", "Rules": [{"Status": "Enabled", "Destination": {"Bucket": "arn"}}]}}`),
-			exchange{"PutBucketReplication", "<Prefix>", stopXML},
+			exchange{"PutBucketReplication", "<Prefix>", stopS3},
 		},
 		"a removed origin is no longer allowed": {
 			updating("AWS::ApiGatewayV2::Api", "a", `{"CorsConfiguration": {"AllowOrigins": ["*"], "MaxAge": 1}}`, `{"CorsConfiguration": {"MaxAge": 1}}`),
@@ -56,7 +57,9 @@ func TestARequestHasWhatCloudFormationAddsOrDrops(t *testing.T) {
 			exchange{"UpdateProject", "timeoutInMins !batchReportMode", stopJSON},
 		},
 		"a web ACL has no empty maps": {
-			creating("AWS::WAFv2::WebACL", `{"Name": "a", "Scope": "REGIONAL", "AssociationConfig": {"RequestBody": {}}, "CustomResponseBodies": {}}`),
+			creating("AWS::WAFv2::WebACL", `{"Name": "a", "Scope": "REGIONAL", "DefaultAction": {"Allow": {}},
+				"VisibilityConfig": {"MetricName": "m", "SampledRequestsEnabled": true, "CloudWatchMetricsEnabled": true},
+				"AssociationConfig": {"RequestBody": {}}, "CustomResponseBodies": {}}`),
 			exchange{"CreateWebACL", "!AssociationConfig !CustomResponseBodies", stopJSON},
 		},
 		"an access point has no empty root directory": {

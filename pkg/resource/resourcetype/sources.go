@@ -127,9 +127,9 @@ var (
 	unknown = Source{Name: NoSource.String()}
 )
 
-// measuredIn is a commit of cdkd that reports what CloudFormation does.
-func measuredIn(commit string) Source {
-	return Source{Peer, "cdkd's comparison with CloudFormation", cdkdCommit + commit, true}
+// measuredIn is an entry of cdkd's changelog that reports what CloudFormation does.
+func measuredIn(commit, entry string) Source {
+	return comparedAt(commit, "changelog.d/entries/"+entry+".md")
 }
 
 // measuredRemovals is cdkd's record of what AWS's handlers do when a top-level property is removed.

@@ -46,8 +46,14 @@ var dynamodbTypes = []Facts{
 				Kept: "DeletionProtectionEnabled",
 			},
 			{Source: ackController, Kept: "WarmThroughput"},
-			{Source: measuredIn("8d081faeba"), Resets: values{"PointInTimeRecoverySpecification.RecoveryPeriodInDays": 35}},
-			{Source: measuredIn("fedae6083e"), Resets: values{"KinesisStreamSpecification.ApproximateCreationDateTimePrecision": "MILLISECOND"}},
+			{
+				Source: measuredIn("8d081faeba", "2026-12-05-7680-dynamodb-pitr-period-removal"),
+				Resets: values{"PointInTimeRecoverySpecification.RecoveryPeriodInDays": 35},
+			},
+			{
+				Source: measuredIn("fedae6083e", "2026-12-05-7686-dynamodb-kinesis-precision-removal"),
+				Resets: values{"KinesisStreamSpecification.ApproximateCreationDateTimePrecision": "MILLISECOND"},
+			},
 			{Source: measuredRemovals.ofAPIOnly().about("CloudFormation resets it, but keeping it is safer"), Kept: "PointInTimeRecoverySpecification TableClass"},
 		},
 		NotReadBack: tableNotReadBack,

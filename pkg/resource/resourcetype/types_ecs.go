@@ -35,7 +35,10 @@ var ecsTypes = []Facts{
 			{Source: compared("ecs", 1170), Kept: "DeploymentConfiguration DeploymentConfiguration.DeploymentCircuitBreaker " +
 				"DeploymentConfiguration.MinimumHealthyPercent"},
 			{Source: unknown, Kept: "DeploymentConfiguration.BakeTimeInMinutes DeploymentConfiguration.MaximumPercent DeploymentConfiguration.Strategy"},
-			{Source: measuredIn("5ff1695fb0"), Resets: values{"DeploymentConfiguration.Alarms": Described("no alarms")}},
+			{
+				Source: measuredIn("5ff1695fb0", "2026-12-05-7685-ecs-deployment-alarms-removal"),
+				Resets: values{"DeploymentConfiguration.Alarms": Described("no alarms")},
+			},
 			{Source: serviceUpdates, Kept: "AvailabilityZoneRebalancing EnableECSManagedTags", Resets: values{
 				"DeploymentConfiguration.DeploymentCircuitBreaker.ResetOnHealthyTask":     true,
 				"DeploymentConfiguration.DeploymentCircuitBreaker.ThresholdConfiguration": values{"Type": "BOUNDED_PERCENT", "Value": 50},

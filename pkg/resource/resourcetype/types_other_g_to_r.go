@@ -141,7 +141,10 @@ var otherTypesGToR = []Facts{
 		Removals: []Removal{
 			{Source: removal, Resets: values{"LogConfiguration": values{"Level": "OFF"}}},
 			{Source: probedRemoval("608"), Resets: values{"DesiredState": "RUNNING"}},
-			{Source: measuredIn("a6f6d1739b"), Kept: "SourceParameters SourceParameters.SqsQueueParameters"},
+			{
+				Source: measuredIn("a6f6d1739b", "2026-12-31-9760-firehose-wafv2-pipes-removals"),
+				Kept:   "SourceParameters.SqsQueueParameters",
+			},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "pipes/create_pipe_unassumable_role_rejected").about("a create fails after the request is accepted"),

@@ -57,9 +57,8 @@ func TestAPreviewsBucketInAStackOfItsOwnIsEmptiedByTheSDKProvider(t *testing.T) 
 	}
 }
 
-func TestAnHTTPAPIWithADocumentIsUpdatedInAStackOfItsOwn(t *testing.T) {
+func TestCloudFormationUpdatesAnHTTPAPIWithADocument(t *testing.T) {
 	const api = "AWS::ApiGatewayV2::Api"
-	e := Executor{Providers: &provider.Registry{}}
 	before := &state.Resource{ResourceType: api, PhysicalID: "a1", ProvisionedBy: string(provider.RouteCloudControl)}
 	for _, c := range []struct {
 		action   plan.Action
@@ -70,8 +69,8 @@ func TestAnHTTPAPIWithADocumentIsUpdatedInAStackOfItsOwn(t *testing.T) {
 		{plan.ActionCreate, "Body", false}, {plan.ActionDelete, "Body", false},
 	} {
 		input := runstore.OperationInput{Operation: plan.Operation{Action: c.action}, Properties: map[string]any{c.property: "v"}}
-		if own := e.ownStackOf(input, api, before, true); (own != nil) != c.want {
-			t.Errorf("%+v: got %+v", c, own)
+		if got := needsCloudFormation(input, runlog.Op{Type: api}, before, provider.RouteCloudControl); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
 		}
 	}
 }

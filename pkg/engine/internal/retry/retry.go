@@ -91,7 +91,7 @@ var consistencyPolicy = policy{limit: 7 * time.Minute, pause: doubling(3*time.Se
 
 // unrecognizedPolicy is for such an error if nothing in it points to eventual consistency. Most of those are mistakes in the template, so the
 // operation fails within 20 seconds. The delays are 2, 4 and 8 seconds.
-var unrecognizedPolicy = policy{limit: 16 * time.Second, pause: doubling(2*time.Second, 8*time.Second)}
+var unrecognizedPolicy = policy{limit: 10 * time.Second, pause: doubling(2*time.Second, 8*time.Second)}
 
 // missingPolicy is for a resource that a service does not find, although this deployment has not written it. Another deploy may have
 // created it seconds ago. The limit is short, because a mistyped name gives the same error.

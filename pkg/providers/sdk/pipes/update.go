@@ -22,8 +22,9 @@ func sending(_ context.Context, c *call, in doc) error {
 		return nil
 	}
 	in["RoleArn"] = c.Properties["RoleArn"] // Every update requires the role.
-	if c.Changed("SourceParameters") {
-		in["SourceParameters"] = parameters(c, "Source")
+	delete(in, "SourceParameters")
+	if given := parameters(c, "Source"); c.Changed("SourceParameters") && len(given) > 0 {
+		in["SourceParameters"] = given
 	}
 	// Send the ARN of the enrichment or target together with its parameters, because the valid parameters depend on the kind of resource.
 	for _, stage := range []string{"Enrichment", "Target"} {
@@ -47,8 +48,8 @@ func parameters(c *call, stage string) doc {
 		switch {
 		case name == "InputTemplate":
 			mapped.Default(fields, name, "")
-		case stage == "Source" && name != "FilterCriteria" && !c.Undoing:
-			// CloudFormation keeps the source's settings. An empty object would clear the window, which a large batch needs.
+		case name == "SqsQueueParameters" && stage == "Source" && !c.Undoing:
+			// CloudFormation keeps the settings for a queue. An empty object would clear the window, which a large batch needs.
 		case resourceKind(mapped.Text(c.Previous, stage)) == resourceKind(c.Text(stage)):
 			// Clear the removed field by sending an empty object. The service accepts the field only if the pipe's source, enrichment or
 			// target is still the same kind of resource as before.
