@@ -40,6 +40,8 @@ type invocation struct {
 	modeUnset bool
 	// mayAsk is true if the command runs at a terminal, without --yes and --json.
 	mayAsk bool
+	// emulatorPrepared is true once this command line has created the storage in AWS Emulator.
+	emulatorPrepared bool
 	// untilInterrupted is true if Ctrl-C is the normal way to end the command, and therefore not an error to print.
 	untilInterrupted bool
 }
@@ -91,6 +93,7 @@ func (inv *invocation) execute(ctx context.Context, args []string) int {
 func (inv *invocation) executeAnother(ctx context.Context, args []string) int {
 	other := newInvocation(inv.Environment)
 	other.global.login = inv.global.login
+	other.emulatorPrepared = inv.emulatorPrepared
 	return other.execute(ctx, args)
 }
 

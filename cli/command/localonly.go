@@ -59,3 +59,7 @@ func newDoctor(*invocation) *cobra.Command    { return leftOut("doctor") }
 func leftOut(name string) *cobra.Command {
 	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return localOnly() }}
 }
+
+func findEmulatorStorage(*invocation, *cobra.Command) error { return nil }
+
+func prepareEmulator(_ context.Context, _ *invocation, err error) (bool, error) { return false, err }

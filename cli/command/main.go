@@ -65,9 +65,7 @@ func Main() int {
 type Environment struct {
 	Streams *views.Streams
 	Getenv  func(string) string
-	// emulatorPrepared is true once this process has created the storage in AWS Emulator.
-	emulatorPrepared bool
-	Clock            clock.Clock
+	Clock   clock.Clock
 	// Open opens the Plane for the mode that the flags select. The program uses OpenPlane.
 	Open func(context.Context, GlobalFlags) (plane.Plane, error)
 	// evidence returns a function that fetches the AWS logs that explain a failure. It may be nil.

@@ -304,7 +304,7 @@ func nextStep(h runlog.Header, stacks []runlog.Header) diag.Text {
 	case h.Command == runlog.CommandPlan || h.Result == runlog.ResultSucceeded:
 		return diag.Text{}
 	case h.Command == tasks.Approve:
-		return diag.Say("Run ", diag.Slipway("runs approve"), " again after you have fixed the cause.")
+		return diag.Say("Fix the cause, then approve or reject the run again.")
 	case h.Result == runlog.ResultPartial:
 		return diag.Say("Run ", command, " again to finish what was left behind.")
 	case h.Command == runlog.CommandDeploy && h.Kind == runlog.KindDeployment && h.Waves == 0 && len(stacks) == 0:

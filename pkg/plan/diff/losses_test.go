@@ -164,7 +164,7 @@ func TestARemovedSafeguardIsLostIfOnlyTheSDKProviderKeepsIt(t *testing.T) {
 			"turns off PointInTimeRecoverySpecification.PointInTimeRecoveryEnabled",
 		},
 		{"Cloud Control ends a file system's backups", "EFS::FileSystem", `"BackupPolicy":{"Status":"ENABLED"}`, ``, true, "turns off BackupPolicy.Status"},
-		{"nothing is on record", "ElastiCache::ReplicationGroup", `"SnapshotRetentionLimit":7`, ``, true, "lowers SnapshotRetentionLimit from 7 to 0"},
+		{"CloudFormation keeps a cache's snapshots too", "ElastiCache::ReplicationGroup", `"SnapshotRetentionLimit":7`, ``, true, ""},
 		{"CloudFormation keeps a database's backups too", "RDS::DBInstance", `"BackupRetentionPeriod":7`, ``, true, ""},
 		{
 			"the SDK provider passes the update on", "EC2::Instance", disk + `,"DisableApiTermination":true`, strings.Replace(disk, "8", "20", 1), false,

@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
 	"github.com/slipway-cdk/slipway/internal/emulators"
+	"github.com/slipway-cdk/slipway/internal/testsupport/awsemulated"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/providers/internal/realaccount"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
@@ -31,18 +32,15 @@ func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
 		return // Testing on a real account was not requested.
 	}
-	cases, err := Cases()
-	if err != nil {
-		t.Fatal(err)
-	}
 	var all []realaccount.Case
-	for _, c := range cases {
+	for _, c := range amendedCases(t) {
 		// Rounds is how many resources the test creates. Each check in lifeCycle creates one, and two of those checks create a second one.
 		// checkFields creates one too.
 		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 3}
 		for _, n := range c.Needs {
 			one.Types = append(one.Types, n.Type)
-			if !slices.ContainsFunc(services.Coverage(), func(covered sdk.Coverage) bool { return covered.Type == n.Type }) {
+			removable := slices.ContainsFunc(services.Coverage(), func(covered sdk.Coverage) bool { return covered.Type == n.Type })
+			if !removable && awsemulated.Program() == "" {
 				one.LeftOut = "it needs " + n.Type + ", which has no SDK provider that could remove it after a kill"
 			}
 		}
@@ -55,9 +53,17 @@ func TestOnAnAccount(t *testing.T) {
 }
 
 func lifeOnAccount(t *testing.T, s *realaccount.Session, c Case) error {
+	c, err := withRealValues(t.Context(), s.Config, c)
+	if err != nil {
+		return err
+	}
+
 	var failures []error
 	chosen := slices.DeleteFunc(slices.Clone(checks), func(k check) bool { return !slices.Contains(lifeCycle, k.name) })
-	for _, k := range append(chosen, check{"fields", (*life).checkFields}) {
+	if slices.ContainsFunc(c.singlyChangeable(), func(name string) bool { return len(optionalFields(c, name)) > 0 }) {
+		chosen = append(chosen, check{"fields", (*life).checkFields})
+	}
+	for _, k := range chosen {
 		l := &life{lab: labAt(t, s.Config), c: c}
 		open := l.open
 		l.open = func(typeName string) provider.Provider {
@@ -68,6 +74,7 @@ func lifeOnAccount(t *testing.T, s *realaccount.Session, c Case) error {
 			return s.Ledger.Recording(map[string]provider.Provider{typeName: p})[typeName]
 		}
 		l.account = s.Account
+		l.onAccount = true
 		l.region = realaccount.Region
 		l.clock = clocktest.NewFake(time.Now())
 		l.yield = func(d time.Duration) { time.Sleep(s.Clock.Wall(d)) }

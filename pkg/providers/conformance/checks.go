@@ -263,20 +263,29 @@ func (l *life) checkRemove() error {
 			// Keep the removed property in the read request. A provider may skip reading a property that the request does not mention.
 			known = full
 		}
-		live, err := l.read(r.id, known)
-		if err != nil {
-			return err
-		}
-		want := l.c.Removed[name]
-		asWanted := text(live[name]) == text(want) || kept && sdk.Covers(l.c.Type, name, live[name], want)
-		if !slices.Contains(l.c.Unread, name) && !asWanted {
-			return fmt.Errorf("removing %s: it reads %s, want %s", name, text(live[name]), text(want))
+		if err := l.eventually(func() error { return l.expectRemoved(r.id, name, known, kept) }); err != nil {
+			return fmt.Errorf("removing %s: %w", name, err)
 		}
 		if r, err = l.update(r, full); err != nil {
 			return fmt.Errorf("putting %s back: %w", name, err)
 		}
 	}
 	return l.remove(r)
+}
+
+// expectRemoved checks the live value of a property that has left the template. known are the properties of the read.
+func (l *life) expectRemoved(id, name string, known map[string]any, kept bool) error {
+	live, err := l.read(id, known)
+	if err != nil {
+		return err
+	}
+
+	want := l.c.Removed[name]
+	asWanted := text(live[name]) == text(want) || (kept && sdk.Covers(l.c.Type, name, live[name], want)) || l.isRespelled(live[name], want)
+	if !slices.Contains(l.c.Unread, name) && !asWanted {
+		return fmt.Errorf("it reads %s, want %s", text(live[name]), text(want))
+	}
+	return nil
 }
 
 // withRemovable returns the case's properties, with a value for each property of Case.Removed.
@@ -323,7 +332,11 @@ func (l *life) checkDelete() error {
 			return fmt.Errorf("changing what is gone: %w", orFine(err))
 		}
 	}
-	if r, err = l.createResource(l.request(l.c.Type, "Resource", l.c.Properties)); err != nil {
+	r, err = l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
+	if l.onAccount && provider.KindOf(err) == provider.KindRecentlyDeleted {
+		return nil // AWS keeps the name for a while, and the engine waits for it.
+	}
+	if err != nil {
 		return fmt.Errorf("after the deletion: %w", err)
 	}
 	return l.remove(r)

@@ -28,10 +28,6 @@ type leftover struct {
 // checkFields checks that a field which leaves an object that remains is either reset or listed as kept. It needs a service that merges
 // requests as AWS does, so only the suite for an account runs it.
 func (l *life) checkFields() error {
-	if !slices.ContainsFunc(l.c.singlyChangeable(), func(name string) bool { return len(optionalFields(l.c, name)) > 0 }) {
-		return nil
-	}
-
 	r, err := l.createResource(l.request(l.c.Type, "Resource", l.c.Properties))
 	if err != nil {
 		return err
@@ -60,7 +56,7 @@ func optionalFields(c Case, name string) (paths [][]string) {
 			if parent == nil || parent.Properties[field] == nil {
 				continue // It is a key of a map or of a document.
 			}
-			if len(fields) > 1 && !slices.Contains(parent.Required, field) {
+			if len(fields) > 1 && !slices.Contains(parent.Required, field) && field != "Name" { // A name that is removed is never generated again.
 				paths = append(paths, path)
 			}
 			walk(path, fields[field])

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock/clocktest"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
@@ -38,6 +39,8 @@ type lab struct {
 	// waits counts the polls that made the same API call as the poll before, while waiting for the emulator. The count varies with the
 	// emulator's speed.
 	waits int
+	// onAccount is true on AWS, and on AWS Emulator.
+	onAccount bool
 }
 
 // life is a test fixture that creates, updates and deletes the resource of one case.
@@ -199,6 +202,20 @@ func (l *life) expectGone(r createdResource) error {
 
 // expect checks that a resource has the desired properties.
 func (l *life) expect(id string, desired map[string]any) error {
+	return l.eventually(func() error { return l.expectNow(id, desired) })
+}
+
+// eventually repeats a check for a few seconds of real time on an account, whose reads are eventually consistent.
+func (l *life) eventually(check func() error) error {
+	err := check()
+	for try := 0; err != nil && l.onAccount && try < 10; try++ {
+		time.Sleep(time.Second)
+		err = check()
+	}
+	return err
+}
+
+func (l *life) expectNow(id string, desired map[string]any) error {
 	live, err := l.read(id, desired)
 	if err != nil {
 		return err
@@ -207,7 +224,7 @@ func (l *life) expect(id string, desired map[string]any) error {
 		if slices.Contains(l.c.Unread, name) {
 			continue
 		}
-		if !sdk.Covers(l.c.Type, name, live[name], desired[name]) {
+		if !sdk.Covers(l.c.Type, name, live[name], desired[name]) && !l.isRespelled(live[name], desired[name]) {
 			return fmt.Errorf("%s reads %s, want %s", name, text(live[name]), text(desired[name]))
 		}
 	}
@@ -215,6 +232,11 @@ func (l *life) expect(id string, desired map[string]any) error {
 		return errors.New("the mark can be read")
 	}
 	return nil
+}
+
+// isRespelled reports whether a live value is AWS's spelling of a wanted one, such as a list in another order. Emulators keep the spelling.
+func (l *life) isRespelled(live, want any) bool {
+	return l.onAccount && live != nil && want != nil && drift.Alike(want, live)
 }
 
 func (l *life) read(id string, recorded map[string]any) (map[string]any, error) {

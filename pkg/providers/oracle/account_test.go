@@ -4,11 +4,13 @@ package oracle
 
 import (
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +44,7 @@ func TestOnAnAccount(t *testing.T) {
 	explanations = slices.DeleteFunc(explanations, func(e Explanation) bool { return e.Right == "ours" })
 	var all []realaccount.Case
 	for _, trial := range trials {
+		amend(trial)
 		// Each resource is created up to four times: Slipway and CloudFormation each create it, and each may replace it.
 		one := realaccount.Case{Name: trial.Name, Rounds: 4, Run: func(s *realaccount.Session) error { return compareOnAccount(t, s, trial, explanations) }}
 		resources := maps.Clone(trial.Template["Resources"].(map[string]any))
@@ -62,6 +65,9 @@ func TestOnAnAccount(t *testing.T) {
 func compareOnAccount(t *testing.T, s *realaccount.Session, trial Trial, explanations []Explanation) error {
 	theirs := &cfnStack{
 		client: cloudformation.NewFromConfig(s.Config), name: "theirs-" + trial.Name + "-" + strings.ToLower(rand.Text()[:8]), pause: s.Clock.Wall(5 * time.Second),
+	}
+	if strings.Contains(text(trial.Template), `"QueueName":"`) {
+		theirs.nameTaken = 65 * time.Second
 	}
 	if err := s.Ledger.AddStack(theirs.name); err != nil {
 		return err
@@ -100,5 +106,26 @@ func TestAKilledComparisonIsCleanedUpAndRunsAgain(t *testing.T) {
 	}
 	if succeeded, output, _ := e.Run("", flags...); !succeeded || !strings.Contains(output, "| passed |") || groups() != 0 {
 		t.Errorf("the next run leaves %d log groups:\n%s", groups(), output)
+	}
+}
+
+// amend changes what only MiniStack accepts in a template.
+func amend(trial Trial) {
+	resources := trial.Template["Resources"].(map[string]any)
+	for _, r := range maps.Clone(resources) {
+		resource := r.(map[string]any)
+		properties, _ := resource["Properties"].(map[string]any)
+
+		switch resource["Type"] {
+		case "AWS::AppSync::ApiKey":
+			properties["Expires"] = json.Number(strconv.FormatInt(time.Now().AddDate(0, 1, 0).Truncate(time.Hour).Unix(), 10))
+		case "AWS::ElasticLoadBalancingV2::LoadBalancer": // Its network has no internet gateway.
+			properties["Scheme"] = "internal"
+		case "AWS::RDS::DBCluster": // AWS retires minor versions.
+			delete(properties, "EngineVersion")
+		case "AWS::KinesisFirehose::DeliveryStream":
+			resources["Lake"] = map[string]any{"Type": "AWS::S3::Bucket"}
+			properties["ExtendedS3DestinationConfiguration"].(map[string]any)["BucketARN"] = map[string]any{"Fn::GetAtt": []any{"Lake", "Arn"}}
+		}
 	}
 }

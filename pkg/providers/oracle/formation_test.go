@@ -24,6 +24,8 @@ type cfnStack struct {
 	id     string
 	// pause is the time between two polls of the stack.
 	pause time.Duration
+	// nameTaken is how long the create waits, because SQS keeps the name of the queue that Slipway has just deleted.
+	nameTaken time.Duration
 }
 
 func newCFNStack(t *testing.T, name string) *cfnStack {
@@ -34,6 +36,9 @@ func newCFNStack(t *testing.T, name string) *cfnStack {
 // deploy creates or updates the stack and waits for the operation to finish.
 func (f *cfnStack) deploy(t *testing.T, stage string, template map[string]any) error {
 	t.Helper()
+	if stage == stageCreate {
+		time.Sleep(f.nameTaken)
+	}
 	body := text(template)
 	capabilities := []types.Capability{types.CapabilityCapabilityNamedIam, types.CapabilityCapabilityAutoExpand}
 	if stage == stageUpdate {

@@ -92,7 +92,9 @@ var refinements = []refinement{
 	// Terraform's AWS provider retries these two (lambda/function.go, secretsmanager/secret.go).
 	{to: KindThrottled, from: []Kind{KindInvalid}, phrases: []string{"throttled by EC2"}},
 	{to: KindRecentlyDeleted, from: []Kind{KindInvalid}, phrases: []string{"on the secret because it was deleted"}},
-	// It also retries this error of ECS's DeleteService (ecs/service.go).
+	// DynamoDB rejects a change of Contributor Insights while the last one is in progress.
+	{to: KindConflict, from: unspecificKinds, phrases: []string{"not in a valid state to update Key Access Insights"}},
+	// Terraform's AWS provider also retries this error of ECS's DeleteService (ecs/service.go).
 	{to: KindConflict, from: unspecificKinds, phrases: []string{"The service cannot be stopped while deployments are active"}},
 	{
 		to: KindRecentlyDeleted, from: slices.Concat(unspecificKinds, []Kind{KindAlreadyExists, KindConflict, KindDependencyViolation}),

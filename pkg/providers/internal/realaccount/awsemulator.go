@@ -27,7 +27,7 @@ const (
 	emulatorsAtOnce = 6
 	emulatorSpeed   = 20
 	// emulatorPatience ends a case, because the emulator leaves some resources in progress for ever.
-	emulatorPatience = 5 * time.Minute
+	emulatorPatience = 3 * time.Minute
 )
 
 // gap is a way in which AWS Emulator differs from AWS, and which makes some cases fail.
@@ -85,6 +85,13 @@ func runOnEmulator(ctx context.Context, dir, suite string, cases []Case, out io.
 		places  = make(chan struct{}, emulatorsAtOnce)
 	)
 	for _, c := range cases {
+		if c.LeftOut != "" {
+			mu.Lock()
+			r.leftOut = append(r.leftOut, c.Name+": "+c.LeftOut)
+			mu.Unlock()
+			continue
+		}
+
 		places <- struct{}{}
 		running.Go(func() {
 			defer func() { <-places }()

@@ -2,6 +2,7 @@ package ec2
 
 import (
 	"context"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -35,7 +36,8 @@ func interfacePermission() sdk.Kind[*ec2.Client] {
 		},
 		Stable: func(ctx context.Context, c *call) (sdk.Level, error) {
 			permission, err := getInterfacePermission(ctx, c)
-			if err != nil || permission.PermissionState.State != types.NetworkInterfacePermissionStateCodeGranted {
+			// EC2 returns the state in capitals, unlike its API model.
+			if err != nil || !strings.EqualFold(string(permission.PermissionState.State), "granted") {
 				return sdk.NotYet, err
 			}
 			return sdk.Settled, nil
@@ -63,7 +65,7 @@ func describeInterfacePermission(ctx context.Context, c *call, in *ec2.DescribeN
 			return nil, err
 		}
 		for _, permission := range page.NetworkInterfacePermissions {
-			if state := permission.PermissionState; state != nil && state.State != types.NetworkInterfacePermissionStateCodeRevoked {
+			if state := permission.PermissionState; state != nil && !strings.EqualFold(string(state.State), "revoked") {
 				return &permission, nil
 			}
 		}
