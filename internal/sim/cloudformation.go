@@ -16,6 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
+const exactUpdate = "CloudFormation makes an update"
+
 // temporaryStacks is the CloudFormation of one cloud. It serves the exact route.
 type temporaryStacks struct {
 	*cloudformation.StandIn
@@ -112,6 +114,7 @@ func (a cfnAPI) update(ctx context.Context, change cfn.Change) {
 	case isBad(props, t.typ):
 		a.Refuses = a.c.rejection(t.typ, props)
 	default:
+		a.c.w.recordSituation(exactUpdate)
 		a.c.change(ctx, t, props)
 	}
 }

@@ -87,7 +87,7 @@ func (r *Report) Shortfalls(sites []Site) []string {
 		ZombieAfterAbort, DuplicateNext, OtherTool, StaleIndex, LostLock, NewAndUnheardOf,
 		SeveralAccounts, LegacyUpdated, LegacyDestroyed, StateMoved, ShownDelete, FailedDelete,
 		handlerTimeout, handlerReplaces, handlerSecret, handlerChange,
-		sentSecret, quotedSecret, approvedChange, rejectedRun, selfApproval, ignoredRequest, queuedRun, inboxChange, lateUpload, supersededUpload,
+		exactUpdate, sentSecret, quotedSecret, approvedChange, rejectedRun, selfApproval, ignoredRequest, queuedRun, inboxChange, lateUpload, supersededUpload,
 	} {
 		if r.Scenarios[name] < often {
 			out = append(out, fmt.Sprintf("only %d histories with: %s", r.Scenarios[name], name))

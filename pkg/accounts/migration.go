@@ -45,7 +45,7 @@ func (f facts) Identifiers(ctx context.Context, account, region, typeName string
 			func(page *sqs.ListQueuesOutput) []string { return page.QueueUrls })
 		return urls, cfnclient.WrapError("sqs:ListQueues", err)
 	}
-	if typeName == "AWS::EC2::EIP" { // CloudFormation's ID lacks the allocation, so the migration of every NAT gateway needs this list.
+	if resourcetype.IsElasticIP(typeName) { // CloudFormation's ID lacks the allocation, so the migration of every NAT gateway needs this list.
 		return addresses(ctx, ec2.NewFromConfig(cfg))
 	}
 	pages := cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(cfg), &cloudcontrol.ListResourcesInput{TypeName: &typeName})

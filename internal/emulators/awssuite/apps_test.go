@@ -5,6 +5,7 @@ package awssuite
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +29,12 @@ func TestRealAppsDeployWithoutDrift(t *testing.T) {
 			w := newWorld(t)
 			must(t, os.CopyFS(filepath.Join(w.dir, "out"), os.DirFS(dir)))
 
-			w.run("deploy", "**", "--app", "out", "--yes", "--skip-assets")
+			switch r := w.try("deploy", "**", "--app", "out", "--yes", "--skip-assets"); {
+			case strings.Contains(r.stderr, "UnknownService"):
+				t.Skip("this emulator lacks a service")
+			case r.code != 0:
+				t.Fatalf("the deploy fails:\n%s", r)
+			}
 			w.run("diff", "**", "--app", "out", "--fail")
 			w.run("drift", "**", "--app", "out")
 			w.run("destroy", "**", "--app", "out", "--yes", "--remove-protection")
@@ -36,7 +42,10 @@ func TestRealAppsDeployWithoutDrift(t *testing.T) {
 	}
 }
 
-// isSelfContained reports whether an app needs no asset and no particular account, and whether all its types have SDK providers. The
+// needsMore matches a template that has an asset, or that names another region.
+var needsMore = regexp.MustCompile(`-assets-|(us-west|eu-[a-z]+)-\d`)
+
+// isSelfContained reports whether an app needs no asset and no particular environment, and whether all its types have SDK providers. The
 // corpus lacks the contents of assets, and the emulator lacks most of Cloud Control.
 func isSelfContained(t *testing.T, dir string) bool {
 	t.Helper()
@@ -48,7 +57,7 @@ func isSelfContained(t *testing.T, dir string) bool {
 	covered := coverage.Load().Types()
 	for _, stack := range asm.Stacks {
 		parsed, err := template.Parse(stack.Template)
-		if err != nil || stack.Account != "" || strings.Contains(string(stack.Template), "-assets-") {
+		if err != nil || stack.Account != "" || needsMore.Match(stack.Template) {
 			return false
 		}
 		for _, r := range parsed.Resources {

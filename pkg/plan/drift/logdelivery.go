@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // Log delivery adds statements to the policy of a bucket that gets logs, such as those of a flow log. They are not drift.
@@ -18,7 +19,7 @@ const (
 
 // deliveryStatements returns the statements that log delivery has added to a bucket's policy since its baseline was read, and the others.
 func (s Subject) deliveryStatements(live map[string]any) (added, others []any) {
-	if s.ResourceType != "AWS::S3::BucketPolicy" {
+	if !resourcetype.IsBucketPolicy(s.ResourceType) {
 		return nil, nil
 	}
 

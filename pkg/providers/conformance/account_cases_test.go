@@ -30,6 +30,8 @@ type amendments struct {
 }
 
 type amendment struct {
+	// LeftOut says why the case can't run on an account, or is empty.
+	LeftOut string
 	// More has the IDs of further needs. They are created before the need with the ID in Before, or else last.
 	More   []string
 	Before string
@@ -50,8 +52,8 @@ const inAMonth = `"IN_A_MONTH"`
 // images has, for each made-up image of a case, the name of the public parameter with a real one.
 var images = map[string]string{"ami-12c6146b": "al2023-ami-kernel-default-x86_64", "ami-1812c061": "amzn2-ami-hvm-x86_64-gp2"}
 
-// amendedCases returns the cases as they run on an account.
-func amendedCases(t *testing.T) []Case {
+// amendedCases returns the cases as they run on an account, and by name why some can't.
+func amendedCases(t *testing.T) (cases []Case, leftOut map[string]string) {
 	t.Helper()
 	cases, err := Cases()
 	if err != nil {
@@ -71,14 +73,16 @@ func amendedCases(t *testing.T) []Case {
 		t.Fatal(err)
 	}
 
+	leftOut = map[string]string{}
 	for i, c := range cases {
+		leftOut[c.Name] = all.Cases[c.Name].LeftOut
 		cases[i] = all.Cases[c.Name].applyTo(c, all.Resources)
 		delete(all.Cases, c.Name)
 	}
 	if len(all.Cases) > 0 {
 		t.Fatalf("there are no cases %v", slices.Sorted(maps.Keys(all.Cases)))
 	}
-	return cases
+	return cases, leftOut
 }
 
 func (a amendment) applyTo(c Case, resources map[string]Need) Case {
@@ -131,7 +135,8 @@ func withRealValues(ctx context.Context, cfg aws.Config, c Case) (Case, error) {
 }
 
 func TestEachAmendmentFitsItsCase(t *testing.T) {
-	for _, c := range amendedCases(t) {
+	cases, _ := amendedCases(t)
+	for _, c := range cases {
 		for _, n := range c.Needs {
 			if n.Type == "" {
 				t.Errorf("%s needs %s, which is not among the resources", c.Name, n.ID)

@@ -32,11 +32,12 @@ func TestOnAnAccount(t *testing.T) {
 	if onAccount.Dir == "" {
 		return // Testing on a real account was not requested.
 	}
+	cases, leftOut := amendedCases(t)
 	var all []realaccount.Case
-	for _, c := range amendedCases(t) {
+	for _, c := range cases {
 		// Rounds is how many resources the test creates. Each check in lifeCycle creates one, and two of those checks create a second one.
 		// checkFields creates one too.
-		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 3}
+		one := realaccount.Case{Name: c.Name, Types: []string{c.Type}, Rounds: len(lifeCycle) + 3, LeftOut: leftOut[c.Name]}
 		for _, n := range c.Needs {
 			one.Types = append(one.Types, n.Type)
 			removable := slices.ContainsFunc(services.Coverage(), func(covered sdk.Coverage) bool { return covered.Type == n.Type })

@@ -95,7 +95,11 @@ func plainNetwork(t *testing.T, cfg aws.Config) map[string]createFunc {
 			if err != nil {
 				return "", nil, err
 			}
-			return *out.EgressOnlyInternetGateway.EgressOnlyInternetGatewayId, left, nil
+			id := out.EgressOnlyInternetGateway.EgressOnlyInternetGatewayId
+			return *id, func() error {
+				_, err := client.DeleteEgressOnlyInternetGateway(ctx, &ec2.DeleteEgressOnlyInternetGatewayInput{EgressOnlyInternetGatewayId: id})
+				return err
+			}, nil
 		},
 		"AWS::EC2::PrefixList": func(map[string]any) (string, func() error, error) {
 			out, err := client.CreateManagedPrefixList(ctx, &ec2.CreateManagedPrefixListInput{

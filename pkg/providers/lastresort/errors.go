@@ -48,6 +48,9 @@ func (o *operation) classify(err error) error {
 func (o *operation) leftBehind(cause error) error {
 	perr, _ := errors.AsType[*provider.Error](cause)
 	left := *perr
+	if o.stack != nil {
+		left.Code = "StackLeft"
+	}
 	left.Message = "the CloudFormation stack " + o.Stack + " is left: delete it, which keeps the resource (" + cause.Error() + ")"
 	return &left
 }

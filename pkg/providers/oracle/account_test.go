@@ -52,6 +52,9 @@ func TestOnAnAccount(t *testing.T) {
 		for _, id := range slices.Sorted(maps.Keys(resources)) {
 			one.Types = append(one.Types, resources[id].(map[string]any)["Type"].(string))
 		}
+		if slices.Contains(one.Types, "AWS::CertificateManager::Certificate") {
+			one.LeftOut = "it needs a certificate, and so a domain that the account owns"
+		}
 		if trial.Archive != "" {
 			one.LeftOut = "it needs a bucket with a custom name, which another account may own"
 		}
@@ -75,7 +78,8 @@ func compareOnAccount(t *testing.T, s *realaccount.Session, trial Trial, explana
 	m, err := measure(t, trial, engineIn(t, s.Account, s.Clock, s.Providers()), theirs)
 	failures := []error{err}
 	for _, d := range m.Differences {
-		if !slices.ContainsFunc(explanations, func(e Explanation) bool { return e.explains(trial.Name, d) }) {
+		isRandom := strings.HasSuffix(d.What, "ResourceId") && strings.HasPrefix(d.Type, "AWS::RDS::")
+		if !isRandom && !slices.ContainsFunc(explanations, func(e Explanation) bool { return e.explains(trial.Name, d) }) {
 			failures = append(failures, fmt.Errorf("%s, %s of %s (%s): ours is %s, CloudFormation's %s", d.Stage, d.What, d.LogicalID, d.Type, d.Ours, d.Theirs))
 		}
 	}

@@ -150,3 +150,9 @@ func IsSharedSetting(typeName string, primaryIdentifier []string) bool {
 	byAccount := slices.Contains([]string{"AccountId", "RegistryId"}, strings.Join(primaryIdentifier, "|")) && typeName != "AWS::Organizations::Account"
 	return byAccount || Of(typeName).Identity.IsRegionSetting || slices.ContainsFunc(Of(typeName).Slots, func(s Slot) bool { return s.On == "" })
 }
+
+// IsElasticIP reports whether a type is that of an Elastic IP address.
+func IsElasticIP(typeName string) bool { return typeName == "AWS::EC2::EIP" }
+
+// IsBucketPolicy reports whether a type is that of a general purpose bucket's policy.
+func IsBucketPolicy(typeName string) bool { return typeName == "AWS::S3::BucketPolicy" }

@@ -12,6 +12,7 @@ var rdsTypes = []Facts{
 		// CloudFormation's handler sends no value for the settings in Kept when they are removed from the template. See
 		// modifyDbClusterRequest and modifyDbInstanceRequest in its class Translator.
 		Removals: []Removal{
+			{Source: unknown, Kept: "ServerlessV2ScalingConfiguration.MaxCapacity ServerlessV2ScalingConfiguration.MinCapacity"},
 			{
 				Source: handler("rds", "aws-rds-dbcluster"),
 				Kept: `AllocatedStorage AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DBClusterInstanceClass DatabaseInsightsMode

@@ -319,16 +319,17 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 	op, err = e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,
 		recorded: c.input.Recordable(), until: c.until, writes: c.input.Writes(),
-		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable && !op.Exact.Repeats(), lockLost: o.lockLost, written: mark != nil,
+		replaceable: c.input.Replaceable && !op.Exact.Repeats(), lockLost: o.lockLost, written: mark != nil,
 	}, afterRejection(op, c.withKeptDrift(ctx, op, err)))
-	switch {
-	case err != nil || (mark == nil && !c.byCloudControl):
-		return op, err
-	case mark == nil:
-		if rejection := e.rejectionToRepeat(ctx, o, c, op); rejection != nil {
-			return e.repeatExactly(ctx, o, c, op, rejection)
+	if err == nil && c.byCloudControl && isRejected(op) {
+		if mark == nil && e.repeatsRejection(ctx, o, c, op) {
+			return e.repeatExactly(ctx, o, c, op)
 		}
-		return op, nil
+		op = withWayOut(op)
+	}
+	switch {
+	case err != nil || mark == nil:
+		return op, err
 	case creates:
 		return e.keepCreated(ctx, c, op, perr, *mark)
 	}

@@ -51,22 +51,14 @@ func exactRetry(last runlog.Op) *runlog.Exact {
 	return &runlog.Exact{Rejection: last.Exact.Rejection, Written: !last.NoEffect}
 }
 
-// rejectionToRepeat returns the error of a failed operation if CloudFormation is to repeat its update, and nil otherwise.
-func (e Executor) rejectionToRepeat(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) *runlog.OpError {
-	if op.Status != runlog.OpFailed || retry.Due(op) || isStopping(op) || o.RunStatus != runlog.StatusOpen {
-		return nil
+// repeatsRejection reports whether CloudFormation is to repeat an operation that Cloud Control has rejected.
+func (e Executor) repeatsRejection(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) bool {
+	if retry.Due(op) || isStopping(op) || o.RunStatus != runlog.StatusOpen || !c.mayImport() {
+		return false
 	}
 
-	rejection := *op.Error
-	var advised bool
-	rejection.Message, advised = strings.CutSuffix(cmp.Or(op.FullMessage, rejection.Message), wayOut(op.Type))
-	if !advised || !c.mayImport() {
-		return nil
-	}
-	if _, _, err := e.Providers.For(op.Type, provider.RouteCloudFormation, nil); err != nil || c.importOverwrites(ctx) {
-		return nil
-	}
-	return &rejection
+	_, _, err := e.Providers.For(op.Type, provider.RouteCloudFormation, nil)
+	return err == nil && !c.importOverwrites(ctx)
 }
 
 // mayImport reports whether a call is a forward update that CloudFormation can make in a temporary stack.
@@ -95,8 +87,10 @@ func (c *providerCall) importOverwrites(ctx context.Context) bool {
 }
 
 // repeatExactly records that CloudFormation repeats a failed operation's update, and then begins the import.
-func (e Executor) repeatExactly(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, rejection *runlog.OpError) (_ runlog.Op, err error) {
-	op.Exact = &runlog.Exact{Rejection: rejection, Written: !op.NoEffect}
+func (e Executor) repeatExactly(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) (runlog.Op, error) {
+	rejection := *op.Error
+	rejection.Message = cmp.Or(op.FullMessage, rejection.Message)
+	op.Exact = &runlog.Exact{Rejection: &rejection, Written: !op.NoEffect}
 	op.Token += exactToken
 	op.Error = nil
 	op.FullMessage = ""
@@ -199,7 +193,7 @@ func released(op runlog.Op, err error) runlog.Op {
 	case !ok:
 	case op.Error == nil:
 		op.Reason = texts.JoinNonEmpty("; ", op.Reason, perr.Message)
-	case !strings.HasSuffix(op.Error.Message, wayOut(op.Type)): // A role that may not use CloudFormation has created no stack.
+	case perr.Code != provider.CodeStackDenied: // A role that may not use CloudFormation has created no stack.
 		failure := *op.Error
 		failure.Message += "; " + perr.Message
 		op.Error = &failure

@@ -40,8 +40,6 @@ type failedCall struct {
 	until    time.Time
 	// writes is Writes of runstore.OperationInput.
 	writes provider.Writes
-	// byCloudControl is true if Cloud Control has received the call.
-	byCloudControl bool
 	// replaceable is Replaceable of runstore.OperationInput.
 	replaceable bool
 	// lockLost is true if what a create has left behind must only be recorded, and not deleted.
@@ -86,8 +84,6 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		op.Stage = retry.StageNotUpdatable
 	case (perr.Kind == provider.KindFailed || perr.Kind == provider.KindInvalid) && provider.OverQuota(perr):
 		perr = withQuotaAdvice(perr, op.Type, req.Region)
-	case call.byCloudControl:
-		perr = withWayOut(perr, op.Type)
 	}
 	op.NotBefore = time.Time{}
 	if perr.RetryAfter > 0 {

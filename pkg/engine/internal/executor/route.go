@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
@@ -96,19 +98,28 @@ func declined(err error) bool {
 	return ok && (failure.Code == provider.CodeHandOver || failure.Kind == provider.KindImmutable && failure.Code == "NotUpdatable" && failure.NoEffect)
 }
 
-// withWayOut adds advice to the error of a request that Cloud Control has refused.
-func withWayOut(perr *provider.Error, typeName string) *provider.Error {
-	refusals := []provider.Kind{provider.KindFailed, provider.KindInvalid, provider.KindImmutable, provider.KindUnsupported}
-	if !slices.Contains(refusals, perr.Kind) || perr.Message == "" || !ownstack.Eligible(typeName) {
-		return perr
-	}
-	if perr.Code == "TypeNotFoundException" { // CloudFormation uses the same registry.
-		return perr
+// isRejected reports whether Cloud Control has failed an operation with an error that CloudFormation may not have.
+func isRejected(op runlog.Op) bool {
+	if op.Status != runlog.OpFailed || op.Stage == retry.StageNotUpdatable || op.Error.Message == "" || !ownstack.Eligible(op.Type) {
+		return false
 	}
 
-	advised := *perr
-	advised.Message += wayOut(typeName)
-	return &advised
+	refusals := []provider.Kind{provider.KindFailed, provider.KindInvalid, provider.KindImmutable, provider.KindUnsupported}
+	// CloudFormation uses the same registry.
+	otherCauses := []string{"TypeNotFoundException", provider.CodeStopped, secrets.CodeAddressUnknown}
+	cause := &provider.Error{Kind: op.Error.Kind, Code: op.Error.Code, Message: op.Error.Message}
+	return slices.Contains(refusals, cause.Kind) && !slices.Contains(otherCauses, cause.Code) && !provider.OverQuota(cause)
+}
+
+// withWayOut adds advice to the error of such an operation.
+func withWayOut(op runlog.Op) runlog.Op {
+	advised := *op.Error
+	advised.Message += wayOut(op.Type)
+	op.Error = &advised
+	if op.FullMessage != "" {
+		op.FullMessage += wayOut(op.Type)
+	}
+	return op
 }
 
 func wayOut(typeName string) string {

@@ -77,9 +77,9 @@ func TestCloudFormationUpdatesAnHTTPAPIWithADocument(t *testing.T) {
 
 func TestCloudFormationIsNoWayOutForAMissingType(t *testing.T) {
 	for code, advised := range map[string]bool{"UnsupportedActionException": true, "TypeNotFoundException": false} {
-		got := withWayOut(&provider.Error{Kind: provider.KindUnsupported, Code: code, Message: "no"}, "AWS::EKS::Nodegroup").Message
-		if (got != "no") != advised {
-			t.Errorf("%s: the message is %q", code, got)
+		op := failed(runlog.Op{Type: "AWS::EKS::Nodegroup"}, &provider.Error{Kind: provider.KindUnsupported, Code: code, Message: "no"})
+		if isRejected(op) != advised {
+			t.Errorf("whether %s is a rejection is not %t", code, advised)
 		}
 	}
 }

@@ -24,10 +24,10 @@ import (
 
 // On AWS Emulator, each case has an emulator of its own. The cases can therefore run at the same time, and none leaves anything to the next.
 const (
-	emulatorsAtOnce = 6
+	emulatorsAtOnce = 8
 	emulatorSpeed   = 20
 	// emulatorPatience ends a case, because the emulator leaves some resources in progress for ever.
-	emulatorPatience = 3 * time.Minute
+	emulatorPatience = 6 * time.Minute
 )
 
 // gap is a way in which AWS Emulator differs from AWS, and which makes some cases fail.
@@ -136,7 +136,8 @@ func runInNewEmulator(ctx context.Context, c Case) error {
 	}
 	defer s.Ledger.lock.Close()
 
-	if err := c.Run(s); ctx.Err() == nil {
+	err = c.Run(s)
+	if ctx.Err() == nil {
 		return err
 	}
 	return errors.New("it has not ended within " + emulatorPatience.String())

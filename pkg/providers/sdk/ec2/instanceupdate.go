@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
@@ -73,7 +74,12 @@ func putDiskDeletion(ctx context.Context, c *call) error {
 	if len(in.BlockDeviceMappings) == 0 {
 		return nil
 	}
-	return sdk.Err(c.Client.ModifyInstanceAttribute(ctx, &in))
+
+	_, err := c.Client.ModifyInstanceAttribute(ctx, &in)
+	if awscall.Code(err) == "IncorrectInstanceState" { // The read reports a terminated instance as missing.
+		return cmp.Or(sdk.Err(getInstance(ctx, c)), err)
+	}
+	return err
 }
 
 func putInstanceAttribute(ctx context.Context, c *call, name string) error {
