@@ -61,6 +61,17 @@ MAXIMUMS = {"MaxReadRequestUnits": 30, "MaxWriteRequestUnits": -1}
 
 REJECTIONS = [
     Rejection(
+        "s3",
+        "PutBucketReplication",
+        lambda request: any("Prefix" not in rule and "Filter" not in rule for rule in request["ReplicationConfiguration"]["Rules"]),
+        "The XML you provided was not well-formed",
+        "https://github.com/go-to-k/cdkd/commit/1c4824c522",
+        {
+            "Bucket": "absent",
+            "ReplicationConfiguration": {"Role": "role", "Rules": [{"Status": "Enabled", "Destination": {"Bucket": "arn:aws:s3:::other"}}]},
+        },
+    ),
+    Rejection(
         "apigateway",
         "UpdateStage",
         lambda request: any(arn.endswith(":*") for arn in patches(request, "/accessLogSettings/destinationArn")),

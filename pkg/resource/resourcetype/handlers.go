@@ -154,8 +154,8 @@ var handlerRules = map[string]HandlerRules{
 		Source: "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/cc-nested-create-only-patch.ts",
 		Resets: values{"WorkGroupConfiguration/EngineVersion/SelectedEngineVersion": "AUTO"},
 	},
-	// A read has the notification only under the plural name, so it outlives a patch that removes the singular one.
-	"AWS::AutoScaling::AutoScalingGroup": {Source: cdkdCommit + "4aa39d622c", Ignored: []string{"NotificationConfiguration"}},
+	// A read has a NotificationConfiguration only under the plural name, where it would outlive a patch that changes or removes it.
+	"AWS::AutoScaling::AutoScalingGroup": {Source: cdkdCommit + "4aa39d622c", Refused: []RefusedValue{{"NotificationConfigurations", anyValue}}},
 	// A read has the time of the next run as StartTime, so a patch would keep that run when the schedule changes.
 	"AWS::AutoScaling::ScheduledAction": {Source: cdkdCommit + "d26a2809b8", Unpatchable: []string{"Recurrence"}},
 	"AWS::BackupGateway::Hypervisor":    {Source: resentValues, KeptIfOmitted: map[string]string{"Password": "Host Username", "Username": "Host Password"}},

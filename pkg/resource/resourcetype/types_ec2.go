@@ -10,8 +10,7 @@ var ec2Types = []Facts{
 	{
 		Type: "AWS::EC2::ClientVpnEndpoint",
 		Removals: []Removal{
-			{Source: unknown, Kept: `DevicePostureOptions
-		DisconnectOnSessionTimeout SplitTunnel`},
+			{Source: unknown, Kept: "DevicePostureOptions DisconnectOnSessionTimeout SplitTunnel"},
 			{Source: measuredRemovals, Kept: "ClientConnectOptions ClientLoginBannerOptions ClientRouteEnforcementOptions Description " +
 				"SecurityGroupIds SelfServicePortal SessionTimeoutHours VpcId VpnPort"},
 		},

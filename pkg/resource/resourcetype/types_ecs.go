@@ -45,10 +45,6 @@ var ecsTypes = []Facts{
 				"Monitoring": values{"MetricConfigurations": []any{}},
 			}},
 			// CloudFormation keeps these three values. The SDK provider follows the template.
-			{
-				Source: documentedDefault("ecs-service"),
-				Resets: values{},
-			},
 			{Source: removal, Resets: values{"EnableExecuteCommand": false, "ServiceConnectConfiguration": values{"Enabled": false}}},
 			{Source: measuredRemovals, Kept: "DeploymentController HealthCheckGracePeriodSeconds PlatformVersion PropagateTags"},
 		},
