@@ -48,7 +48,11 @@ type cfnAPI struct {
 	req provider.Request
 }
 
-var cfnFaults = faultResponses{unknownOutcome: errors.New("CloudFormation did not answer"), throttled: errors.New("Throttling: Rate exceeded")}
+var cfnFaults = faultResponses{
+	unknownOutcome: errors.New("CloudFormation did not answer"),
+	throttled:      errors.New("Throttling: Rate exceeded"),
+	rejected:       errors.New("ServiceUnavailable: CloudFormation is unavailable"),
+}
 
 func (a cfnAPI) call(kind callKind, method string, do func() error) error {
 	return a.c.call(a.p, provides|kind, "cloudformation."+method, a.req.Type+" "+a.req.PhysicalID, cfnFaults, do)
