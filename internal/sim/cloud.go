@@ -34,6 +34,8 @@ type cloud struct {
 	strict        bool
 	rejectedSince map[string]time.Time
 	stacks        *temporaryStacks
+	// deadEnd is true if Cloud Control rejects every update until the faults stop.
+	deadEnd bool
 }
 
 // liveResource is a resource that exists in a simulated account.

@@ -98,6 +98,11 @@ func (a ccAPI) UpdateResource(ctx context.Context, in *cloudcontrol.UpdateResour
 		if r.code != "" {
 			return nil
 		}
+		if a.c.deadEnd && !a.c.w.s.faults.off && a.c.w.s.faults.take(Refused) {
+			r.code = "InvalidRequest"
+			r.message = "the patched model is not valid"
+			return nil
+		}
 		props, err := patched(t.props, *in.PatchDocument)
 		if err != nil {
 			return exception("InvalidRequestException", err.Error())

@@ -54,7 +54,19 @@ var cfnFaults = faultResponses{
 	rejected:       errors.New("ServiceUnavailable: CloudFormation is unavailable"),
 }
 
+// killedAt returns the situation in which a process dies at a request.
+func killedAt(method string) string { return "a process dies at " + method }
+
 func (a cfnAPI) call(kind callKind, method string, do func() error) error {
+	if a.c.deadEnd {
+		kind |= rareCall
+		defer func() {
+			if a.p.isDead() {
+				a.c.w.recordSituation(killedAt(method))
+			}
+		}()
+	}
+
 	return a.c.call(a.p, provides|kind, "cloudformation."+method, a.req.Type+" "+a.req.PhysicalID, cfnFaults, do)
 }
 

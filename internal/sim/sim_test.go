@@ -56,6 +56,8 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 		opts.scenario = withMerges
 	case strings.HasPrefix(t.Name(), "TestFreezes"):
 		opts.scenario = withFreezes
+	case strings.HasPrefix(t.Name(), "TestDeadEnds"):
+		opts.scenario = withDeadEnds
 	case strings.HasPrefix(t.Name(), "TestPreviews"):
 		opts.scenario = withPreviews
 	case strings.HasPrefix(t.Name(), "TestDivisionsWithoutFaults"):
