@@ -116,6 +116,17 @@ jobs:
             **/testdata/fuzz
             **/testdata/rapid
 
+  # cdkd changes names and keys without a new format version, so each night tests its newest release.
+  interop:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: npm install --prefix "$RUNNER_TEMP/cdkd" @cdkd/cli@latest
+      - run: make test-interop CDKD="$RUNNER_TEMP/cdkd/node_modules/@cdkd/cli/dist/cli.js" SEED=${{ github.run_id }}
+
   # The README's two commands, with the tools of macOS.
   readme:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -91,6 +91,9 @@ func (f *changeFlags) check(streams *views.Streams, given option.Given) error {
 	if err := checkMessage(f.Message); err != nil {
 		return err
 	}
+	if err := given.ResourceTimeouts.Check(); err != nil {
+		return err
+	}
 
 	if given.Concurrency != 0 && given.Concurrency < defaultConcurrency {
 		streams.Notice("--concurrency %d lowers the limit on a stack's operations from %d. Unlike in cdk, it is not the number of stacks.",

@@ -62,6 +62,7 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	c := &change{backend: b, command: runlog.CommandDeploy, desired: d, options: f.given, flags: f.change}
 	c.options.Options = file.Options
 	c.options.OnDrift = cmp.Or(file.Options.OnDrift, f.given.OnDrift)
+	c.options.ResourceTimeouts = slices.Concat(file.Options.ResourceTimeouts, f.given.ResourceTimeouts)
 	if err := f.change.check(inv.Streams, f.given); err != nil {
 		return err
 	}

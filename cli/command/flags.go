@@ -38,6 +38,8 @@ type GlobalFlags struct {
 	RoleARN string
 	// MoreRoleARNs are the values of any further --role-arn flags.
 	MoreRoleARNs []string
+	// callerRole is the role of CDKD_ROLE_ARN.
+	callerRole callerRole
 	// Account, if set, limits the command to one account.
 	Account string
 	// StateAccount says which account an old state file belongs to, if the file itself records no account.

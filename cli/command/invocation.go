@@ -86,7 +86,14 @@ func (inv *invocation) execute(ctx context.Context, args []string) int {
 		inv.global.assembly.Release()
 		return inv.executeAnother(ctx, slices.Concat(args, other.flags))
 	}
-	return inv.reports.write(ctx, inv.Streams, exitCode(ctx, inv, cmd, err))
+
+	code := inv.reports.write(ctx, inv.Streams, exitCode(ctx, inv, cmd, err))
+	for _, next := range inv.global.cdk.line.Then {
+		if code == ExitDone && inv.cmd != nil { // The help has no command.
+			code = inv.executeAnother(ctx, next)
+		}
+	}
+	return code
 }
 
 // executeAnother runs another command line with the credentials of this one, so that the user signs in only once.
@@ -129,6 +136,9 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if err := confineToEmulator(inv); err != nil {
+		return err
+	}
+	if err := applyCdkdVariables(inv); err != nil {
 		return err
 	}
 	global.cancels = cmd.Name() == "cancel"

@@ -56,6 +56,8 @@ func addOptionFlag(cmd *cobra.Command, f option.Flag, variable any) {
 			fs.StringVarP(into, f.Name, f.Shorthand, "", f.Usage)
 		case *[]string:
 			fs.StringArrayVarP(into, f.Name, f.Shorthand, nil, f.Usage)
+		case *provider.Timeouts:
+			fs.StringArrayVarP((*[]string)(into), f.Name, f.Shorthand, nil, f.Usage)
 		case *provider.TypePatterns:
 			fs.StringSliceVarP((*[]string)(into), f.Name, f.Shorthand, nil, f.Usage)
 		case *time.Duration:

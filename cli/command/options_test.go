@@ -36,6 +36,7 @@ func TestEachFlagSetsItsOwnOptionInTheRequest(t *testing.T) {
 		"recreate": "Table", "recreate-via-cc-api": "Table", "recreate-via-sdk-provider": "Table", "tags": "a=b", "cloud-control": "all",
 		"cloudformation": "AWS::SQS::Queue", "state-account": "111122223333", "policy": policy, "wait-for-lock": "1m", "concurrency": "3",
 		"stack-concurrency": "2", "delete-retained": "false", "on-drift": "warn", "allow-change": "Shop/Data/**",
+		"resource-timeout": "1m",
 	}
 	requested := func(args ...string) (options map[string]any) {
 		s := &session{plane: onePlan(create)}

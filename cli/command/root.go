@@ -108,7 +108,7 @@ func subcommandsOnly(cmd *cobra.Command) {
 		}
 		// Set cobra's default edit distance explicitly, because cobra applies the default only in its own error messages.
 		cmd.SuggestionsMinimumDistance = 2
-		if advice := cdkcli.CommandAdvice(args[0]); advice.Plain != "" && !cmd.HasParent() {
+		if advice := cdkcli.CommandAdvice(strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "slipway ")); advice.Plain != "" {
 			d = d.WithNext(advice)
 		} else if right := inAnotherGroup[commandName(cmd)+" "+args[0]]; right != "" {
 			d = d.WithNext("Use ", diag.Slipway(right), ", which takes a run or a rollout.")

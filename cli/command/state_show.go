@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
@@ -38,6 +39,9 @@ For a backup use "slipway state pull", and for the outputs alone "slipway output
 		RunE:              func(cmd *cobra.Command, args []string) error { return runStateShow(cmd.Context(), inv, args) },
 	}
 	jsonFlag(cmd, new(bool), "print the state file, without the stack's instance ID")
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
+		fs.Bool("resources", false, "with --json: print only the resources, as cdkd state resources does")
+	})
 	return cmd
 }
 
@@ -62,7 +66,8 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 	if err != nil {
 		return err
 	}
-	if inv.json {
+	onlyResources, _ := inv.cmd.Flags().GetBool("resources")
+	if inv.json && !onlyResources {
 		body, err := files.Stored(ctx)
 		if err != nil {
 			return err
@@ -74,6 +79,9 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		return err
 	}
 	inv.Streams.Diagnostics(warnings)
+	if inv.json {
+		return views.WriteJSON(inv.Streams.Out, resourcesAsCdkd(rec))
+	}
 	var list []views.RecordResource
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		r := rec.Resources[id]
@@ -115,4 +123,25 @@ func noticeUnfinished(ctx context.Context, streams *views.Streams, files stackst
 		ways = diag.Say(ways, " To go back, run ", diag.Slipway("rollback").On(addrs.Outermost(files.StackRef)), ".")
 	}
 	streams.Notice("Unfinished: %s. AWS has accepted a change that is not known to be stable. %s", strings.Join(names, ", "), ways)
+}
+
+// cdkdResource is an item of the list that `cdkd state resources --json` prints.
+type cdkdResource struct {
+	LogicalID    string         `json:"logicalId"`
+	ResourceType string         `json:"resourceType"`
+	PhysicalID   string         `json:"physicalId"`
+	Dependencies []string       `json:"dependencies"`
+	Attributes   map[string]any `json:"attributes"`
+}
+
+func resourcesAsCdkd(rec *state.Record) []cdkdResource {
+	list := []cdkdResource{}
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+		r := rec.Resources[id]
+		list = append(list, cdkdResource{
+			LogicalID: id, ResourceType: r.ResourceType, PhysicalID: r.PhysicalID,
+			Dependencies: append([]string{}, r.Dependencies...), Attributes: r.Attributes,
+		})
+	}
+	return list
 }

@@ -40,6 +40,7 @@ func (a *Accounts) Providers(clk clock.Clock, responses custom.Responses) *provi
 		CloudFormation: provider.Named{Provider: lastresort.Provider{Connect: a.ownStacks}},
 		Provisionable:  cloudcontrol.Provisionable,
 		Identifier:     physical.CloudControlID,
+		ForeignID:      physical.ForeignID,
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
@@ -17,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -28,8 +30,8 @@ import (
 // Registrar registers the state bucket in the storage that a deploy publishes to. It is safe for concurrent use.
 type Registrar struct {
 	Storage *AssetStorage
-	// StateBucket returns the name of the state bucket, which belongs to the process's own account.
-	StateBucket func(ctx context.Context) (string, error)
+	// StateBucket returns the state bucket, which belongs to the process's own account.
+	StateBucket func(ctx context.Context) (statebucket.Found, error)
 
 	// lastRun maps an attempt to the ID of the latest run that has made it.
 	lastRun sync.Map
@@ -41,7 +43,7 @@ type attempt struct {
 	role, destinationRole string
 }
 
-// Register implements run.Engine.RegisterBucket. It sends one request for each run, storage and role. It sends none for the storage of
+// Register implements run.Engine.RegisterBucket. It does so once for each run, storage and role. It does nothing for the storage of
 // cdk bootstrap or of slipway onboard, or for a bucket that the app has chosen, because gc deletes nothing there.
 func (r *Registrar) Register(ctx context.Context, a request.Asset, env asset.Env) (warnings diag.Diagnostics) {
 	if a.StorageBucket != "" {
@@ -77,20 +79,48 @@ func (r *Registrar) once(ctx context.Context, in asset.Target) diag.Diagnostics 
 	if last, _ := r.lastRun.Swap(key, acting.RunID); last == acting.RunID {
 		return nil
 	}
-	name, err := r.StateBucket(ctx)
+	bucket, err := r.StateBucket(ctx)
 	if err != nil {
 		return notRegistered(in, err)
 	}
-	return r.Storage.Register(ctx, in, name)
+	return r.Storage.Register(ctx, in, bucket)
 }
 
 // Register writes the registration of a state bucket of the process's own account to an asset bucket. It returns a warning if that fails.
 // The write is not conditional, so that it renews the object's date. The gc of an earlier release deletes any old object.
-func (b *AssetStorage) Register(ctx context.Context, in asset.Target, stateBucket string) diag.Diagnostics {
-	if _, err := b.objects(in).Put(ctx, layout.Registration.Key(b.aws.Own, stateBucket), nil, objectstore.Condition{}); err != nil {
+func (b *AssetStorage) Register(ctx context.Context, in asset.Target, stateBucket statebucket.Found) diag.Diagnostics {
+	key := layout.Registration.Key(b.aws.Own, stateBucket.Name)
+
+	var pinning sync.WaitGroup
+	var pinErr error
+	pinning.Go(func() { pinErr = b.pin(ctx, stateBucket, in.Bucket, key) })
+	_, err := b.objects(in).Put(ctx, key, nil, objectstore.Condition{})
+	pinning.Wait()
+
+	switch {
+	case err != nil:
 		return notRegistered(in, err)
+	case pinErr != nil:
+		return diag.Diagnostics{{
+			Severity: diag.Warning, Code: "state_bucket_not_registered", Summary: "cdkd gc may delete the registration of the state bucket",
+			Detail: pinErr.Error(), Next: "The next upload or bootstrap tries again.",
+		}}
 	}
 	return nil
+}
+
+// pin mentions a registration in a file of the state bucket that the gc of cdkd searches for the objects in use.
+func (b *AssetStorage) pin(ctx context.Context, stateBucket statebucket.Found, assetBucket, key string) error {
+	body, err := format.Marshal(map[string]string{"registration": "s3://" + assetBucket + "/" + key})
+	if err != nil {
+		return err
+	}
+
+	// The role of a stack may not write to the state bucket.
+	client := s3store.NewClient(b.aws.Base, stateBucket.Region)
+	objects := &s3store.Store{Client: client, Bucket: stateBucket.Name, Owner: b.aws.Own, Clock: b.aws.Clock}
+	_, err = objects.Put(ctx, layout.RegistrationPin.Key(assetBucket), body, objectstore.Condition{})
+	return err
 }
 
 func notRegistered(in asset.Target, err error) diag.Diagnostics {

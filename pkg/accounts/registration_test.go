@@ -8,12 +8,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
@@ -30,6 +32,9 @@ const (
 // signedRequests is an S3 that accepts everything, and an STS. It lists each request to S3 as "ACCESS_KEY REGION METHOD PATH".
 type signedRequests []string
 
+// requestsMu guards every signedRequests.
+var requestsMu sync.Mutex
+
 var signer = regexp.MustCompile(`Credential=([^/]+)/[0-9]+/([^/]+)/`)
 
 func (s *signedRequests) Do(r *http.Request) (*http.Response, error) {
@@ -39,6 +44,8 @@ func (s *signedRequests) Do(r *http.Request) (*http.Response, error) {
 		fmt.Fprintf(w, "<GetCallerIdentityResponse><GetCallerIdentityResult><Account>%s</Account></GetCallerIdentityResult></GetCallerIdentityResponse>", m[1])
 		return w.Result(), nil
 	}
+	requestsMu.Lock()
+	defer requestsMu.Unlock()
 	*s = append(*s, strings.Join([]string{m[1], m[2], r.Method, r.URL.Path}, " "))
 	w.Header().Set("X-Amz-Bucket-Region", "ap-south-1")
 	return w.Result(), nil
@@ -72,7 +79,9 @@ func TestWhereADeployRegistersItsStateBucket(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got signedRequests
-			r := &Registrar{Storage: NewAssetStorage(got.accounts(), true), StateBucket: func(context.Context) (string, error) { return "state", nil }}
+			r := &Registrar{Storage: NewAssetStorage(got.accounts(), true), StateBucket: func(context.Context) (statebucket.Found, error) {
+				return statebucket.Found{Name: "state", Region: "eu-north-1"}, nil
+			}}
 			a := request.Asset{Asset: assembly.Asset{Destinations: []assembly.Destination{c.to}}}
 			for _, id := range []string{"first", "first", "second"} {
 				ctx := acting.With(t.Context(), acting.Acting{RunID: id})
@@ -84,11 +93,15 @@ func TestWhereADeployRegistersItsStateBucket(t *testing.T) {
 			if c.region != "" {
 				object := "cdkd-assets-" + c.account + "-" + c.region + "/_slipway/state-buckets/" + stateOwner + "/state"
 				want = slices.Repeat([]string{c.account + " " + c.region + " PUT /" + object}, 2)
+				pin := stateOwner + " eu-north-1 PUT /state/slipway/registered/cdkd-assets-" + c.account + "-" + c.region + "/rollback-journal.json"
+				want = append(want, pin, pin)
 				call := iampolicy.Call{Action: "s3:PutObject", Resource: "arn:aws:s3:::" + object, Context: map[string][]string{"aws:ResourceAccount": {c.account}}}
 				if decision, err := iampolicy.Evaluate(call, executionrole.BasePolicy("aws", c.account)); err != nil || !decision.Allowed {
 					t.Errorf("an execution role may not write %s: %v", object, err)
 				}
 			}
+			slices.Sort(got)
+			slices.Sort(want)
 			if !slices.Equal(got, want) {
 				t.Errorf("two runs send %q, want %q", got, want)
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/aws/macro"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/notify"
@@ -57,7 +58,9 @@ func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Pl
 	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}
 	storage := accounts.NewAssetStorage(aws, env.OwnStorage)
 	e.AssetTargets = storage
-	registrar := &accounts.Registrar{Storage: storage, StateBucket: func(context.Context) (string, error) { return env.StateBucket, nil }}
+	registrar := &accounts.Registrar{Storage: storage, StateBucket: func(context.Context) (statebucket.Found, error) {
+		return statebucket.Found{Name: env.StateBucket, Region: p.bucket.Options().Region}, nil
+	}}
 	e.RegisterBucket = registrar.Register
 	aws.Connect(e, macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
 	p.notifyOfRuns(cfg)

@@ -49,6 +49,8 @@ func DecodeResource(data []byte) (*Resource, error) {
 	if d.found.HasErrors() {
 		return nil, &DamagedError{Diagnostics: d.found}
 	}
+
+	res.convert()
 	return res, nil
 }
 
@@ -147,7 +149,8 @@ func (d *decoder) decodeState(data []byte) (*Record, error) {
 	d.fields(m, rec)
 	rec.Extensions, rec.Extra = splitExtensions[RecordExtensions](d.extra(m, stateJSON{}, "", ""))
 	rec.Outputs = resolvedAs(rec.Outputs, rec.Extensions.Resolved, false)
-	return rec, nil
+	d.checkFormer(rec)
+	return rec, rec.convert()
 }
 
 func (d *decoder) imports(m map[string]any) []Import {
@@ -178,7 +181,7 @@ func (d *decoder) version(m map[string]any) (int, error) {
 	}
 	if !whole || f > NewestVersion {
 		text, _ := format.Marshal(v)
-		return 0, &VersionError{File: "state record", Stack: d.stack, Version: clip(string(text)), Known: NewestVersion}
+		return 0, &VersionError{File: "state record", Stack: d.stack, Version: clip(string(text)), Known: NewestVersion, Fields: unknownFields(m)}
 	}
 	return int(f), nil
 }
@@ -280,6 +283,8 @@ func (d *decoder) resource(v any, there bool, logicalID, path string) *Resource 
 	}
 	res.Extensions, res.Extra = splitExtensions[ResourceExtensions](d.extra(m, resourceJSON{}, logicalID, path))
 	d.resourceFields(m, res, logicalID, at)
+	res.StoresWholeID = lackedParts(res.ResourceType, res.PhysicalID) == 0
+	res.PhysicalID = joinID(res.ResourceType, res.PhysicalID, text("slipwaySource", false), res.Properties)
 	res.Properties = resolvedAs(res.Properties, res.Extensions.Resolved, false)
 	if m["resourceType"] == "" {
 		d.report(logicalID, at("resourceType"), "it must name the resource's type, and is an empty string")

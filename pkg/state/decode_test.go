@@ -258,7 +258,7 @@ func TestVersions(t *testing.T) {
 			t.Errorf("version %q: %v, %v", version, rec, err)
 		}
 	}
-	for _, version := range []string{"19", "20", "0", "-1", "1.5", `"8"`, "null", "[]", "1e300", "true"} {
+	for _, version := range []string{"20", "21", "0", "-1", "1.5", `"8"`, "null", "[]", "1e300", "true"} {
 		rec, err := Decode([]byte(stateWith("version", version)))
 		var v *VersionError
 		if rec != nil || !errors.As(err, &v) {

@@ -15,7 +15,7 @@ import (
 
 // Digest returns the SHA-256 of the state's content, in hex. It hashes the JSON encoding with sorted keys, and leaves out the fields
 // "version" and "lastModified". Two states therefore have the same digest if and only if they have the same content, no matter which tool
-// wrote them. The digest of nil is "".
+// wrote them. A converted state has the digest of its file until it is changed or saved. The digest of nil is "".
 //
 // The sidecar (the metadata file next to the state) uses the digest to say which version of the state it describes. An ETag can't do that:
 // it is known only after the write, and with SSE-KMS it does not depend on the content
@@ -35,8 +35,13 @@ func Digest(r *Record) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("digesting the state of stack %s: %w", r.StackName, err)
 	}
+
 	sum := sha256.Sum256(body)
-	return hex.EncodeToString(sum[:]), nil
+	digest := hex.EncodeToString(sum[:])
+	if digest == r.Conversion.Converted {
+		return r.Conversion.Stored, nil
+	}
+	return digest, nil
 }
 
 // hasOptionalKeys decides which of two encodings is hashed. It ignores Superseded, and must go on doing so, or stored digests would change.

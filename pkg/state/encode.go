@@ -45,6 +45,7 @@ type resourceJSON struct {
 	UnsettledProperties  []string `json:"unsettledProperties,omitempty"`
 	NoEchoLeaves         [][]any  `json:"noEchoLeaves,omitempty"`
 	NoEchoAttributeNames []string `json:"noEchoAttributeNames,omitempty"`
+	Source               string   `json:"slipwaySource,omitempty"`
 }
 
 // typicalResourceJSON is a faster way to encode a resource's state entry. It applies if the entry has no optional keys but constructPath
@@ -110,9 +111,15 @@ func (r *Resource) MarshalJSON() ([]byte, error) {
 }
 
 func (r *Resource) plain() resourceJSON {
+	properties := r.ResolvedProperties()
+	id, source := r.PhysicalID, ""
+	if !r.StoresWholeID {
+		id, source = splitID(r.ResourceType, id, properties)
+	}
+
 	return resourceJSON{
-		PhysicalID: r.PhysicalID, ResourceType: r.ResourceType,
-		Properties: orEmpty(resolvedAs(r.Properties, r.Extensions.Resolved, true)), Attributes: orEmpty(r.Attributes),
+		PhysicalID: id, Source: source, ResourceType: r.ResourceType,
+		Properties: orEmpty(properties), Attributes: orEmpty(r.Attributes),
 		Dependencies: r.Dependencies, Metadata: r.Metadata,
 		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 		ProvisionedBy: r.ProvisionedBy, ObservedProperties: r.ObservedProperties,

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
 // Errors that callers handle.
@@ -32,6 +33,8 @@ type VersionError struct {
 	Stack   string
 	Version string // as written in the file
 	Known   int    // the highest version that can be read
+	// Fields are the keys of a stack's state that this release does not know.
+	Fields []string
 }
 
 // Error implements error.
@@ -59,11 +62,16 @@ func (e *VersionError) version() string {
 
 // Unwrap returns the problem as a diagnostic, for diag.From.
 func (e *VersionError) Unwrap() error {
-	return diag.Diagnostic{
+	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "newer_format", Stack: e.Stack, Summary: "the " + e.File + " has the " + e.version(),
 		Detail: fmt.Sprintf("this Slipway reads up to %d", e.Known),
 		Next:   "Nothing was changed. Upgrade Slipway, then run the command again.",
 	}
+	if len(e.Fields) > 0 && e.Newer() {
+		d.Detail += ", and can't honour " + texts.FirstFew(e.Fields, 5)
+		d.Next = "Nothing was changed. Use the tool that wrote the state, or upgrade Slipway once a release reads that version."
+	}
+	return d
 }
 
 // DamagedError reports a file that does not match its format. The Diagnostics field lists every invalid field of the file.

@@ -12,7 +12,12 @@ import (
 
 // RecordExtensions are the optional keys of a stack's state. The methods of Record interpret them.
 type RecordExtensions struct {
-	Former   Field[Former]     `key:"slipwayFormerly"`
+	// StackID and StackName are the values of AWS::StackId and AWS::StackName, if they are not derived. See Former.
+	StackID   Field[string] `key:"migratedStackId"`
+	StackName Field[string] `key:"migratedStackName"`
+	// NestedConverted is true once the states of all nested stacks have their names and today's keys. A save by cdkd drops it.
+	NestedConverted Field[bool] `key:"slipwayNestedConverted"`
+
 	Handover Field[Handover]   `key:"slipwayHandover"`
 	Preview  Field[string]     `key:"slipwayPreview"`
 	Resolved Field[[]Resolved] `key:"slipwayResolved"`
@@ -20,6 +25,8 @@ type RecordExtensions struct {
 	Outdated Field[OutdatedOutputs] `key:"slipwayOutdated"`
 	// Moves is written only by cdkd.
 	Moves Field[[]Move] `key:"pendingMovesOut"`
+	// UnsettledDeletes is written only by cdkd.
+	UnsettledDeletes Field[UnsettledDeletes] `key:"destroyUnsettled"`
 }
 
 // ResourceExtensions are the optional keys of a resource's entry.
@@ -61,7 +68,7 @@ type ResourceExtensions struct {
 	ExtraItems Field[[]string] `key:"slipwayExtraItems"`
 
 	// StackID is the StackId that was sent to a custom resource's handler.
-	StackID Field[string] `key:"slipwayStackId"`
+	StackID Field[string] `key:"customResourceStackId"`
 	// AlwaysNoEcho lists the attributes of a custom resource that count as NoEcho, whatever its handler returns.
 	AlwaysNoEcho Field[[]string] `key:"slipwayNoEcho"`
 	// LeftBy is the physical ID of a moved or released resource that a custom resource refers to.
@@ -142,6 +149,12 @@ type Unfinished struct {
 	Partial   bool   `json:"partial,omitempty"`
 	Spreading bool   `json:"spreading,omitempty"`
 	Request   string `json:"request,omitempty"`
+}
+
+// UnsettledDeletes marks a state whose resources cdkd was deleting when it was interrupted.
+type UnsettledDeletes struct {
+	// InFlight has the logical IDs of the resources that may be gone. If it is nil, all of them may be.
+	InFlight []string `json:"inFlight,omitzero"`
 }
 
 // OwnStack identifies the CloudFormation stack that has deployed a single resource.

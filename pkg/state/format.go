@@ -1,7 +1,6 @@
 package state
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,19 +14,20 @@ import (
 // The versions of state.json that matter to a writer. docs/maintainers/compatibility.md lists what each one added.
 const (
 	// NewestVersion is the highest version that Slipway reads and writes.
-	NewestVersion = 18
+	NewestVersion = 19
 	// DefaultVersion is the version of a new stack's state.
 	DefaultVersion = 16
 	// OldestNewVersion is the lowest format version that can be chosen for a new stack's state. It is for teams that also use an older
 	// release of cdkd, the tool whose state format Slipway shares.
 	OldestNewVersion = SchemaVersion
 
-	versionExportNames   = 9
-	versionNoEchoLeaves  = 11
-	versionInstance      = 13
-	versionStackID       = 16
-	versionNoEchoMacs    = 17
-	versionReferenceSent = 18
+	versionExportNames    = 9
+	versionNoEchoLeaves   = 11
+	versionInstance       = 13
+	versionStackID        = 16
+	versionNoEchoMacs     = 17
+	versionReferenceSent  = 18
+	versionHeldCredential = 19
 )
 
 // FormatVariable is the environment variable that sets the version of a new stack's state.
@@ -45,7 +45,7 @@ func ParseFormat(value string) (int, error) {
 	return version, nil
 }
 
-// CheckNewVersion returns an error if a new stack may not use the given version of the state file format. The two newest versions that
+// CheckNewVersion returns an error if a new stack may not use the given version of the state file format. The newest versions that
 // Slipway can read are not allowed, because they only add fields that Slipway does not write.
 func CheckNewVersion(version int) error {
 	if version < OldestNewVersion || version > DefaultVersion {
@@ -78,12 +78,16 @@ func HasInstanceStackID(version int) bool { return version >= versionStackID }
 // versionToWrite returns the format version in which the state is saved. Normally that is the version that the state was read with. A lower
 // version would let older tools open the state and damage its newer fields.
 //
-// There are two exceptions. Versions 17 and 18 are kept only while the state has the fields that they introduced. A version below
+// There are two exceptions. Versions 17 to 19 are kept only while the state has the fields that they introduced. A version below
 // SchemaVersion is raised to SchemaVersion.
 func (r *Record) versionToWrite() int {
 	if r.Version < versionNoEchoMacs {
 		return max(r.Version, SchemaVersion)
 	}
+	if slices.ContainsFunc(r.Superseded, Superseded.IsHeld) {
+		return versionHeldCredential
+	}
+
 	version := versionStackID
 	r.eachResource(func(res *Resource) {
 		if _, ok := res.Extra["noEchoValueMacs"]; ok {
@@ -117,7 +121,10 @@ var (
 		"referenceProvenance", "maskedPropertyFingerprints", "maskedPropertyInputFingerprints",
 		"maskedPropertyReferenceFingerprints", "noEchoValueMacs", "noEchoExactEchoLeaves", "typedPayloadLeaves",
 		"attributesReadAfterApply", "acceptedCreateOnlyDrops", "observedMaskedLeaves", "secretNamedAttributes",
-		"unsettledItems",
+		"unsettledItems", "unsettledReplacedKeys", "maskedPropertySpelledFingerprints", "derivedSecretLeaves", "provenDefinitionHash",
+		"sameContentVersions", "wholeReferenceOutputs", "nestedOutputDigests", "awsReadRecordedKeys", "undeclaredWrittenKeys",
+		"ccReadModelOmittedKeys", "ccUnsetKeysAtCapture", "ccRemovalShownKeys", "sdkRemovalShownKeys", "sentUnshownKeys",
+		"lateReadPathsUnsetAtCapture", "unreadKeysAtCapture", "acceptedRemovedKeys", "observedCaptureMissed",
 	}
 	describeOutputs = []string{"outputReferenceProvenance", "skippedOutputs", "conditionVerdicts", "nestedSsmNamesChecked"}
 )
@@ -164,27 +171,6 @@ func (r *Record) Exports() map[string]any {
 		}
 	}
 	return out
-}
-
-// Superseded is the old resource of a replacement that has not been deleted yet. This is the form in which cdkd, another tool that writes
-// this state format, stores such a resource.
-type Superseded struct {
-	LogicalID string
-	Resource  *Resource
-	Extra     map[string]json.RawMessage
-}
-
-type supersededJSON struct {
-	LogicalID string    `json:"logicalId"`
-	State     *Resource `json:"state"`
-}
-
-// MarshalJSON implements json.Marshaler.
-func (s Superseded) MarshalJSON() ([]byte, error) {
-	if s.Resource == nil {
-		return nil, fmt.Errorf("the superseded resource %s has no entry", s.LogicalID)
-	}
-	return withExtra(supersededJSON{LogicalID: s.LogicalID, State: s.Resource}, s.Extra)
 }
 
 // Retire records that a resource has left the stack, so that the next resource with its logical ID gets a different name.

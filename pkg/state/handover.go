@@ -60,21 +60,23 @@ func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostic
 	}}.WithNext(diag.Slipway(command).On(diag.Address(OutermostStack(stack))), " finishes it, or rolls it back with --abort.")
 }
 
-// Former has the values that AWS::StackName and AWS::StackId had under CloudFormation. They are kept because resource names derive from
-// them.
+// Former has the values of AWS::StackName and AWS::StackId that a stack keeps, because the names of resources derive from them. A migrated
+// stack has those of CloudFormation. A nested stack has the name of its first deploy.
 type Former struct {
 	StackID   string `json:"stackId,omitempty"`
 	StackName string `json:"stackName,omitempty"`
 }
 
-// Former returns the name and ID that the stack had under CloudFormation. It returns the zero value if CloudFormation never managed the
-// stack.
+// Former returns the name and ID that the stack keeps. Each is "" if it is derived.
 func (r *Record) Former() Former {
 	if r == nil {
 		return Former{}
 	}
-	return r.Extensions.Former.Get()
+	return Former{StackID: r.Extensions.StackID.Get(), StackName: r.Extensions.StackName.Get()}
 }
 
-// SetFormer records the stack's name and ID under CloudFormation.
-func (r *Record) SetFormer(f Former) { r.Extensions.Former.SetOrClear(f, f != Former{}) }
+// SetFormer records the name and ID that the stack keeps.
+func (r *Record) SetFormer(f Former) {
+	r.Extensions.StackID.SetOrClear(f.StackID, f.StackID != "")
+	r.Extensions.StackName.SetOrClear(f.StackName, f.StackName != "")
+}

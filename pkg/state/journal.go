@@ -88,25 +88,41 @@ type CompletedOperation struct {
 	PreviousState *Resource      `json:"previousState,omitempty"`
 	PhysicalID    string         `json:"physicalId,omitempty"`
 	Properties    map[string]any `json:"properties,omitzero"`
-	// DeletedFirst is true if PreviousState was deleted to make way for another change. A rollback creates it again. Only Slipway writes it.
-	DeletedFirst bool `json:"slipwayDeletedFirst,omitempty"`
+	// DeletedFirst is true if PreviousState was deleted to make way for another change. A rollback creates it again.
+	DeletedFirst bool `json:"oldDeletedBeforeCreate,omitempty"`
+	// OldRetained and OldMaySurvive tell cdkd's rollback that the old resource of a replacement still exists. See KeepsOld.
+	OldRetained   *bool  `json:"oldResourceRetained,omitempty"`
+	OldMaySurvive string `json:"oldResourceMaySurvive,omitempty"`
+	// Source is set only while the operation is encoded or decoded. See splitID.
+	Source string `json:"slipwaySource,omitempty"`
 	// Overwritten has the drift and the accepted values that an update has overwritten. A rollback restores them. Only Slipway writes it.
 	Overwritten json.RawMessage            `json:"slipwayOverwritten,omitempty"`
 	Extra       map[string]json.RawMessage `json:"-"`
 }
 
+// KeepsOld records that the operation has replaced a resource which still exists, so that cdkd's rollback returns to it and does not
+// create an empty one. retained is true if no cleanup deletes it.
+func (v *CompletedOperation) KeepsOld(retained bool) {
+	v.OldRetained = &retained
+	if !retained {
+		v.OldMaySurvive = "deferred"
+	}
+}
+
 // FailedOperation is a change that was attempted and failed. AttemptedProperties is nil if the properties could not even be resolved
 // (docs/maintainers/state-format.md#rollback-journal).
 type FailedOperation struct {
-	LogicalID           string                     `json:"logicalId"`
-	ChangeType          string                     `json:"changeType"`
-	ResourceType        string                     `json:"resourceType"`
-	ProvisionedBy       string                     `json:"provisionedBy,omitempty"`
-	PreviousState       *Resource                  `json:"previousState,omitempty"`
-	PhysicalID          string                     `json:"physicalId,omitempty"`
-	AttemptedProperties map[string]any             `json:"attemptedProperties,omitzero"`
-	Overwritten         json.RawMessage            `json:"slipwayOverwritten,omitempty"`
-	Extra               map[string]json.RawMessage `json:"-"`
+	LogicalID           string          `json:"logicalId"`
+	ChangeType          string          `json:"changeType"`
+	ResourceType        string          `json:"resourceType"`
+	ProvisionedBy       string          `json:"provisionedBy,omitempty"`
+	PreviousState       *Resource       `json:"previousState,omitempty"`
+	PhysicalID          string          `json:"physicalId,omitempty"`
+	AttemptedProperties map[string]any  `json:"attemptedProperties,omitzero"`
+	Overwritten         json.RawMessage `json:"slipwayOverwritten,omitempty"`
+	// Source is set only while the operation is encoded or decoded. See splitID.
+	Source string                     `json:"slipwaySource,omitempty"`
+	Extra  map[string]json.RawMessage `json:"-"`
 }
 
 type (
@@ -129,17 +145,32 @@ func (v *Segment) UnmarshalJSON(data []byte) error {
 }
 
 func (v CompletedOperation) MarshalJSON() ([]byte, error) {
+	v.PhysicalID, v.Source = splitID(v.ResourceType, v.PhysicalID, propertiesOf(v.Properties, v.PreviousState))
 	return withExtra(plainCompletedOperation(v), v.Extra)
 }
 func (v *CompletedOperation) UnmarshalJSON(data []byte) error {
-	return intoWithExtra(data, (*plainCompletedOperation)(v), &v.Extra)
+	if err := intoWithExtra(data, (*plainCompletedOperation)(v), &v.Extra); err != nil {
+		return err
+	}
+
+	v.PhysicalID = joinID(v.ResourceType, v.PhysicalID, v.Source, propertiesOf(v.Properties, v.PreviousState))
+	v.Source = ""
+	if Field[bool](v.Extra[earlierDeletedFirstKey]).Get() {
+		v.DeletedFirst = true
+		v.Extra = withoutKey(v.Extra, earlierDeletedFirstKey)
+	}
+	return nil
 }
 
 func (v FailedOperation) MarshalJSON() ([]byte, error) {
+	v.PhysicalID, v.Source = splitID(v.ResourceType, v.PhysicalID, propertiesOf(nil, v.PreviousState))
 	return withExtra(plainFailedOperation(v), v.Extra)
 }
 func (v *FailedOperation) UnmarshalJSON(data []byte) error {
-	return intoWithExtra(data, (*plainFailedOperation)(v), &v.Extra)
+	err := intoWithExtra(data, (*plainFailedOperation)(v), &v.Extra)
+	v.PhysicalID = joinID(v.ResourceType, v.PhysicalID, v.Source, propertiesOf(nil, v.PreviousState))
+	v.Source = ""
+	return err
 }
 
 // DecodeJournal reads a rollback journal.

@@ -149,3 +149,14 @@ func (d *decoder) superseded(m map[string]any) []Superseded {
 	}
 	return out
 }
+
+// checkFormer reports a damaged name or ID. To derive another one would replace the resources that are named after it.
+func (d *decoder) checkFormer(rec *Record) {
+	check := func(key string, value Field[string]) {
+		if value.Exists() && value.Get() == "" {
+			d.report("", key, "it must be a string that is not empty, and is "+clip(string(value)))
+		}
+	}
+	check("migratedStackId", rec.Extensions.StackID)
+	check("migratedStackName", rec.Extensions.StackName)
+}

@@ -59,6 +59,8 @@ type Record struct {
 	// LegacyETag is set if the state was read from the object key of format version 1, which has no region in it. Save then writes the state
 	// to the current key and deletes the old object. The field is not stored in the file.
 	LegacyETag string
+	// Conversion is set if the file has an earlier form of a key, which Decode has converted. It is not stored, and a save clears it.
+	Conversion Conversion
 }
 
 // Resource is the state entry of one resource.
@@ -90,6 +92,10 @@ type Resource struct {
 	NoEchoAttributeNames []string
 	Extensions           ResourceExtensions
 	Extra                map[string]json.RawMessage
+
+	// StoresWholeID makes the entry's encoding keep a physical ID of which the file normally has only a part (see splitID). Only Decode sets
+	// it, until it has the digest of the file.
+	StoresWholeID bool
 }
 
 // Clone returns a copy of a decoded entry that shares nothing with it. It returns nil if r is nil.

@@ -274,6 +274,7 @@ func (s *Store) SaveWithSidecar(ctx context.Context, save Save) (Saved, error) {
 	saved := Saved{StateETag: save.StateETag, SidecarETag: save.SidecarETag, Sidecar: save.Sidecar, Digest: save.Was}
 	rec := save.Record
 	rec.Region = partition.Region(rec.Region)
+	rec.Conversion = Conversion{}
 	digest, err := Digest(rec)
 	if err != nil {
 		return saved, err

@@ -176,6 +176,7 @@ func (s *Store) Save(ctx context.Context, rec *Record, etag string) (string, err
 // save implements Save. The second result is true if the stored state already had the same content.
 func (s *Store) save(ctx context.Context, rec *Record, etag string) (newETag string, stood bool, err error) {
 	rec.Version, rec.LastModified, rec.Region = rec.versionToWrite(), s.now().UnixMilli(), partition.Region(rec.Region)
+	rec.Conversion = Conversion{}
 	if rec.StackName == "" || rec.Region == "" {
 		return "", false, errors.New("saving the state: it names no stack or no region")
 	}

@@ -140,9 +140,9 @@ func TestTheErrorForDamagedStateNamesItsStack(t *testing.T) {
 	if err != nil || r.StackName != "App" || etag == "" || len(warnings) != 1 || warnings[0].Stack != "App" {
 		t.Fatalf("LoadLenient = %+v, %s, %+v, %v", r, etag, warnings, err)
 	}
-	put(t, s, s.StateKey("App", "eu-west-1"), stateWith("version", "19"))
+	put(t, s, s.StateKey("App", "eu-west-1"), stateWith("version", "20"))
 	var v *VersionError
-	if _, _, err := s.Load(t.Context(), "App", "eu-west-1"); !errors.As(err, &v) || v.Version != "19" {
+	if _, _, err := s.Load(t.Context(), "App", "eu-west-1"); !errors.As(err, &v) || v.Version != "20" {
 		t.Fatalf("Load = %v", err)
 	}
 }

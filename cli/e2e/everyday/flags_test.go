@@ -128,7 +128,7 @@ func TestEveryFlagOfTheInstalledCDKIsTreated(t *testing.T) {
 	lists := map[string][]string{}
 	for _, commandName := range slices.Sorted(maps.Keys(registry.Commands)) {
 		if !cdkcli.IsShared(commandName) {
-			if cmd, _, _ := root.Find([]string{commandName}); cmd == root && cdkcli.CommandAdvice(commandName).Plain == "" {
+			if cmd, _, _ := root.Find([]string{commandName}); cmd == root && !cdkcli.IsAlias(commandName) && cdkcli.CommandAdvice(commandName).Plain == "" {
 				t.Errorf("there is no advice for users of cdk %s", commandName)
 			}
 			continue

@@ -1,7 +1,7 @@
-// Package cdkcli translates the options of the CDK CLI into Slipway's flags, so that a script for cdk runs unchanged.
+// Package cdkcli translates the options of the CDK CLI and of cdkd into Slipway's flags, so that a script for either runs unchanged.
 //
-// The table in options.go says what each option becomes: flags of Slipway, nothing, or an error that says what to use instead. Rewrite
-// applies it to a command line. The commands apply it to the CDK_ variables and to the keys of cdk.json.
+// The tables in options.go and cdkd.go say what each option becomes: flags of Slipway, nothing, or an error that says what to use instead. Rewrite
+// applies them to a command line. The commands apply the first to the CDK_ variables and to the keys of cdk.json.
 package cdkcli
 
 import (
@@ -49,15 +49,12 @@ type translation func(name, value string) (flags []Flag, advice []any)
 
 // Options returns the options that the CDK CLI has for a command such as "deploy", including the global ones.
 func Options(command string) []Option {
-	if slices.Contains([]string{"watch", "plan", "rehearse"}, command) {
-		command = "deploy" // These take the flags of deploy.
-	}
 	var own, global []Option
 	for _, o := range options {
 		switch {
 		case o.commands == "":
 			global = append(global, o)
-		case slices.Contains(strings.Fields(o.commands), command):
+		case o.isOf(command):
 			own = append(own, o)
 		}
 	}
@@ -65,6 +62,14 @@ func Options(command string) []Option {
 		_, overridden := Find(own, o.Name())
 		return overridden
 	})...)
+}
+
+// isOf reports whether an option is one of a command's own.
+func (o Option) isOf(command string) bool {
+	if slices.Contains([]string{"watch", "plan", "rehearse"}, command) {
+		command = "deploy" // These take the flags of deploy.
+	}
+	return slices.Contains(strings.Fields(o.commands), strings.ReplaceAll(command, " ", "/"))
 }
 
 // Find returns the option with a name, an alias or a shorthand.

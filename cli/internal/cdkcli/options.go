@@ -15,18 +15,15 @@ var sharedCommands = []string{
 // IsShared reports whether a command has the same purpose in the CDK CLI and in Slipway.
 func IsShared(command string) bool { return slices.Contains(sharedCommands, command) }
 
-// CommandAdvice returns what to use instead of a command of the CDK CLI that Slipway lacks, or "" for any other word.
+// CommandAdvice returns what to use instead of a command of the CDK CLI or of cdkd that Slipway lacks, or "" for any other word.
 func CommandAdvice(command string) diag.Text {
 	switch {
 	case command == "context":
 		return diag.Say("Use `cdk context`. Slipway reads and writes the same cdk.context.json, and looks up a value again after you reset it.")
-	case command == "validate":
-		return diag.Say(diag.Slipway("synth"), " runs the CDK's validator and your validation plugins. ",
-			diag.Slipway("deploy").Flags("--dry-run"), " also checks the templates against the resource schemas and the account.")
 	case slices.Contains(strings.Fields("ack acknowledge cli-telemetry doc docs explore flags init lsp metadata notices"), command):
 		return diag.Say("Use `cdk ", command, "`. Slipway deploys the same projects as the CDK CLI.")
 	}
-	return diag.Text{}
+	return cdkdCommandAdvice[command]
 }
 
 var (

@@ -16,6 +16,8 @@ import (
 // Line is a command line after its translation.
 type Line struct {
 	Args []string
+	// Then has further command lines, which run one after the other while they succeed.
+	Then [][]string
 	// Given has the names of the options that the command line had. Their variables and settings don't count.
 	Given []string
 	// Refusal is the error for the first option that Slipway refuses. The command must not run if it is set. Args is still valid, so that
@@ -23,37 +25,42 @@ type Line struct {
 	Refusal error
 }
 
-// Rewrite translates the options of the CDK CLI in a command line into the flags of the commands under root. It reads them as the CDK CLI
+// Rewrite translates the commands and options of the CDK CLI and of cdkd into those under root. It reads them as the CDK CLI
 // does: before or after the command, in camel case, as --no-NAME, and as a switch that "true" or "false" follows. It leaves alone the
 // command's own flags and anything that it does not know.
 func Rewrite(root *cobra.Command, args []string) Line {
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
 		return Line{Args: args}
 	}
+
 	cmd := root
+	var as alias
 	if at := commandIndex(root, args); at >= 0 {
 		commandFirst := slices.Concat(args[at:at+1], args[:at], args[at+1:])
+		commandFirst, as = withoutAlias(root, commandFirst)
 		if found, _, err := root.Find(commandFirst); err == nil && found != root {
 			cmd = found
 			args = commandFirst
 		}
 	}
+
 	name := strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")
-	r := &rewriter{cmd: cmd, options: Options(name), shared: IsShared(name), rest: slices.Clone(args)}
+	r := &rewriter{
+		cmd: cmd, alias: as, options: slices.Concat(as.options, cdkdOptionsOf(name), Options(name)), shared: IsShared(name), rest: slices.Clone(args),
+	}
 	r.Args = []string{} // For nil, cobra would read the arguments of the process.
-	for len(r.rest) > 0 {
+	for len(r.rest) > 0 && r.rest[0] != "--" {
 		switch word := r.take(); {
-		case word == "--":
-			r.Args = slices.Concat(r.Args, []string{word}, r.rest)
-			return r.Line
 		case strings.HasPrefix(word, "--"):
 			r.long(word)
 		case len(word) > 1 && word[0] == '-':
 			r.short(word)
 		default:
+			r.words = append(r.words, len(r.Args))
 			r.Args = append(r.Args, word)
 		}
 	}
+	r.finish()
 	return r.Line
 }
 
@@ -68,7 +75,7 @@ func commandIndex(root *cobra.Command, args []string) int {
 		if strings.Contains(name, "=") || (!isLong && len(name) != 1) {
 			continue
 		}
-		o, _, known := lookUp(options, name)
+		o, _, known := lookUp(slices.Concat(options, cdkdOptions), name)
 		isSwitch := known && !o.TakesValue
 		if own := flagOf(root, name); own != nil {
 			isSwitch = own.NoOptDefVal != ""
@@ -118,8 +125,13 @@ type rewriter struct {
 	cmd     *cobra.Command
 	options []Option
 	shared  bool
+	alias   alias
 	// rest has the words that are not read yet.
 	rest []string
+	// words are the positions in Args of the command's name and its operands.
+	words []int
+	// stacks and resources are the operands that options have named. last has the flags that override all others.
+	stacks, resources, last []string
 }
 
 func (r *rewriter) take() string {
@@ -183,7 +195,8 @@ func (r *rewriter) flag(w word) {
 		w.value = r.take()
 		w.hasValue = true
 	}
-	if own := flagOf(r.cmd, w.name); own != nil && !r.hasCDKMeaning(own, w) {
+	_, isOfAlias := Find(r.alias.options, w.name)
+	if own := flagOf(r.cmd, w.name); own != nil && !isOfAlias && !r.hasCDKMeaning(own, w) {
 		r.Args = append(r.Args, w.String())
 		if own.NoOptDefVal == "" && !w.hasValue && len(r.rest) > 0 {
 			if known && strings.HasPrefix(r.rest[0], "--") {
@@ -240,6 +253,14 @@ func (r *rewriter) translate(o Option, w word, negated bool) {
 	r.refuse(err)
 	for _, f := range flags {
 		switch {
+		case f.Name == stackOperand:
+			r.stacks = append(r.stacks, f.Value)
+		case f.Name == resourceOperand:
+			r.resources = append(r.resources, f.Value)
+		case f.Name == stackRegion:
+			r.last = append(r.last, "--region="+f.Value)
+		case f.Name == noDelete:
+			r.last = append(r.last, "--delete=false")
 		case r.cmd.Flag(f.Name) != nil:
 			r.Args = append(r.Args, "--"+f.Name+"="+f.Value)
 		case !r.shared:

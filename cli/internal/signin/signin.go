@@ -28,6 +28,8 @@ import (
 // Options select the AWS configuration to load.
 type Options struct {
 	Profile, Region string
+	// Role, if set, is the ARN of a role that the credentials of the profile assume.
+	Role string
 	// AskCode asks for the code of an MFA device. It is called at most once for each role.
 	AskCode func(device string) (string, error)
 	// Ended, if set, is called when previously working credentials have expired and can't be renewed.
@@ -66,7 +68,21 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	}
 	cfg.HTTPClient = settings.HTTPClient
 	cfg.APIOptions = append(cfg.APIOptions, resendIfExpired)
+
+	if o.Role != "" {
+		cfg.Credentials = assume(cfg, o.Role)
+	}
 	return cfg, l.needsCode, nil
+}
+
+// assume returns the credentials of a role. A session lasts an hour, which is the limit for a role that another role assumes.
+func assume(cfg aws.Config, role string) aws.CredentialsProvider {
+	cfg.Region = cmp.Or(cfg.Region, "us-east-1")
+	source := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), role, func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName = "slipway"
+		o.Duration = time.Hour
+	})
+	return aws.NewCredentialsCache(source, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute })
 }
 
 // loader adjusts the options of the SDK's credential providers.

@@ -24,8 +24,7 @@ func newCdkdWorld(t *testing.T) *world {
 		t.Skip("CDKD does not name cdkd's program")
 	}
 	w := newWorld(t)
-	// Write state format version 8, which every release of cdkd (the tool whose state format Slipway shares) can read.
-	w.env = append(w.env, state.FormatVariable+"=8")
+	w.env = append(w.env, "CDKD_NO_LIVE=1")
 	return w
 }
 
@@ -60,7 +59,7 @@ func changeLines(stacks []stackDiff) (lines []string) {
 
 func (w *world) slipwayDiff() []string {
 	w.Helper()
-	out, _ := w.run(0, w.slipway("diff --json"))
+	out, _ := w.run(0, w.slipway("diff ** --json"))
 	var doc struct{ Stacks []stackDiff }
 	w.ok(json.Unmarshal([]byte(out), &doc))
 	return changeLines(doc.Stacks)
@@ -68,7 +67,7 @@ func (w *world) slipwayDiff() []string {
 
 func (w *world) cdkdDiff() []string {
 	w.Helper()
-	out, _ := w.run(0, w.cdkd("diff --all --recursive --json"))
+	out, _ := w.run(0, w.cdkd("diff ** --recursive --json"))
 	var stacks []stackDiff
 	w.ok(json.Unmarshal([]byte(out), &stacks))
 	return changeLines(stacks)
@@ -174,17 +173,18 @@ var added = map[int]struct{ record, resource string }{
 	18: {resource: `{"referenceProvenance": {"{{resolve:ssm:/secure}}": {"region": "us-east-1", "versions": ["1"], "versionsSent": true}}}`},
 }
 
-// This test does not need the cdkd releases that write these formats. It adds each format's fields to the state that cdkd has written.
+// This test does not need the cdkd releases that write these formats. It adds each format's fields to a state of the oldest one.
 func TestNewerFormatsKeepTheirVersionAndTheirFields(t *testing.T) {
-	w := newCdkdWorld(t)
+	w := newWorld(t)
+	w.env = append(w.env, state.FormatVariable+"=8")
 	w.write("messaging", 1, 1, nil)
-	w.run(0, w.cdkd("deploy --all --yes"))
+	w.mustRun("deploy --all --yes")
 	key, subject := w.states.StateKey("App", region), w.loadState("App").Resources["Subject"].PhysicalID
 	stored := func() (record, jobs object) {
 		w.ok(json.Unmarshal(must(w.states.Objects.Get(t.Context(), key)).Body, &record))
 		return record, record["resources"].(object)["Jobs"].(object)
 	}
-	for version := 9; version <= state.NewestVersion; version++ {
+	for version := 9; version < 9+len(added); version++ {
 		record, jobs := stored()
 		for v := 9; v <= version; v++ {
 			w.ok(json.Unmarshal([]byte(cmp.Or(added[v].record, "{}")), &record))

@@ -104,7 +104,7 @@ func (files storedFiles) rewrite(t *testing.T) string {
 	return lines.String()
 }
 
-// rewrite decodes and encodes a file, and checks that its values stay. It returns a digest only for a state.
+// rewrite decodes and encodes a file, and checks that its values stay, in today's form. It returns a digest only for a state.
 func rewrite(t *testing.T, name string, body []byte) (written []byte, digest string) {
 	t.Helper()
 	var decoded any
@@ -122,7 +122,7 @@ func rewrite(t *testing.T, name string, body []byte) (written []byte, digest str
 
 	written, err := format.Marshal(decoded)
 	check(t, err)
-	if diff := cmp.Diff(valuesOf(t, body), valuesOf(t, written)); diff != "" {
+	if diff := cmp.Diff(inTodaysForm(valuesOf(t, body)), valuesOf(t, written)); diff != "" {
 		t.Errorf("%s has changed (-read +written):\n%s", name, diff)
 	}
 
@@ -137,10 +137,51 @@ func rewrite(t *testing.T, name string, body []byte) (written []byte, digest str
 	check(t, err)
 	digestAgain, err := state.Digest(again)
 	check(t, err)
-	if digestAgain != digest {
-		t.Errorf("%s has the digest %s after a save, want %s", name, digestAgain, digest)
+	want := digest
+	if rec.IsConverted() {
+		want = rec.Conversion.Converted
+	}
+	if digestAgain != want {
+		t.Errorf("%s has the digest %s after a save, want %s", name, digestAgain, want)
 	}
 	return written, digest
+}
+
+// inTodaysForm returns the values of a file with the keys and the IDs of ingress rules that cdkd needs. It changes its argument.
+func inTodaysForm(values map[string]any) map[string]any {
+	for _, value := range values {
+		items, isList := value.([]any)
+		if !isList {
+			items = []any{value}
+		}
+		for _, item := range items {
+			if object, ok := item.(map[string]any); ok {
+				inTodaysForm(object)
+			}
+		}
+	}
+
+	rename := func(from map[string]any, earlier, today string) {
+		if value, there := from[earlier]; there {
+			delete(from, earlier)
+			values[today] = value
+		}
+	}
+	rename(values, "slipwayStackId", "customResourceStackId")
+	rename(values, "slipwayDeletedFirst", "oldDeletedBeforeCreate")
+	if former, ok := values["slipwayFormerly"].(map[string]any); ok {
+		keys := len(former)
+		rename(former, "stackId", "migratedStackId")
+		rename(former, "stackName", "migratedStackName")
+		if len(former) < keys {
+			delete(values, "slipwayFormerly")
+		}
+	}
+
+	if id, _ := values["physicalId"].(string); values["resourceType"] == "AWS::EC2::SecurityGroupIngress" && strings.Count(id, "|") == 4 {
+		values["physicalId"] = id[:strings.LastIndexByte(id, '|')]
+	}
+	return values
 }
 
 // valuesOf decodes a file without a schema. It drops the empty lists of dependencies that cdkd writes, which mean the same as none.

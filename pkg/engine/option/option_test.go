@@ -60,9 +60,10 @@ func TestARequestNeedsTheGuardsOfTheOptionsThatItUses(t *testing.T) {
 func TestTheOptionsOfAStep(t *testing.T) {
 	all := `allowChange allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group
 		importExistingResources moves noCfnFallback noPreviousParameters noRollback onDrift policies prune recreate recreateVia relaxVpcRoutes
-		removeProtection replace requireApproval resendReferences skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
+		removeDeletionProtection removeProtection replace requireApproval resendReferences resourceTimeouts
+		skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
 	oneTime := `allowChange forceStatefulRecreation group importExistingResources moves noPreviousParameters noRollback onDrift prune recreate recreateVia
-		removeProtection replace requireApproval skipFinalSnapshot waitForLock`
+		removeDeletionProtection removeProtection replace requireApproval resourceTimeouts skipFinalSnapshot waitForLock`
 	if got := StepNames(); !slices.Equal(got, strings.Fields(all)) {
 		t.Errorf("a step may have %q, want %s", got, all)
 	}

@@ -190,6 +190,13 @@ var Table = []Option{
 		}},
 	},
 	{
+		Key: "resourceTimeouts", WithSavedPlan: true, Step: "resourceTimeouts", OneTime: true, Harmless: howOrWhen,
+		Flags: []Flag{{
+			Name: "resource-timeout", Commands: and(deploying, "plan", "destroy", "rollback"),
+			Usage: "fail an operation after `TIME`, such as 10m, or AWS::RDS::*=3h for some types; may be repeated",
+		}},
+	},
+	{
 		Key: "waitForLock", WithSavedPlan: true, Step: "waitForLock", OneTime: true, Harmless: howOrWhen,
 		Flags: []Flag{{
 			Name: "wait-for-lock", Commands: and(deploying, "destroy", "rollback"), Into: func(g *Given) any { return &g.LockTimeout },
@@ -228,7 +235,11 @@ var Table = []Option{
 	// These options belong to other commands than deploy.
 	{
 		Key: "removeProtection", Step: "removeProtection", OneTime: true, Guard: "removeProtection",
-		Flags: []Flag{{Name: "remove-protection", Commands: only("destroy"), Usage: "destroy stacks that have termination protection"}},
+		Flags: []Flag{{Name: "remove-protection", Commands: only("destroy"), Usage: "destroy stacks that have termination protection; for resources, see --remove-deletion-protection"}},
+	},
+	{
+		Key: "removeDeletionProtection", Step: "removeDeletionProtection", OneTime: true, Guard: "removeDeletionProtection",
+		Flags: []Flag{{Name: "remove-deletion-protection", Commands: only("destroy"), Usage: "turn off the deletion protection of the resources that are deleted"}},
 	},
 	{
 		Key: "deleteRetained", Guard: "deleteRetained",

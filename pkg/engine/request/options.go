@@ -48,12 +48,16 @@ type Options struct {
 	RelaxVPCRoutes bool `json:"relaxVpcRoutes,omitempty"`
 	// RemoveProtection lets a destroy ignore a stack's termination protection.
 	RemoveProtection bool `json:"removeProtection,omitempty"`
+	// RemoveDeletionProtection lets a destroy turn off the deletion protection of the resources that it deletes.
+	RemoveDeletionProtection bool `json:"removeDeletionProtection,omitempty"`
 	// DeleteRetained makes a destroy also delete the resources that the templates retain. A simulated account has no use for them.
 	DeleteRetained bool `json:"deleteRetained,omitempty"`
 	// IgnoreWeakReaders lets a destroy go ahead although other stacks read its outputs with Fn::GetStackOutput.
 	IgnoreWeakReaders bool `json:"ignoreWeakReaders,omitempty"`
 	// Wait sets how long creates and updates wait for their resources to stabilize.
 	Wait provider.WaitMode `json:"wait,omitempty"`
+	// ResourceTimeouts limit how long an operation may take, each as TIME or TYPE=TIME.
+	ResourceTimeouts provider.Timeouts `json:"resourceTimeouts,omitempty"`
 	// SkipFinalSnapshot deletes resources without the final snapshot that a Snapshot policy requires.
 	SkipFinalSnapshot bool `json:"skipFinalSnapshot,omitempty"`
 	// These three are for rollbacks, and plan.ReplayInput has the details. RevertFailed also reverts the operations that failed. Force

@@ -135,12 +135,12 @@ func TestNoUnreadableStateKeepsAnotherStackFromBeingDestroyed(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(producer(true))
 	w.unreadable()
-	w.putRaw(w.states.StateKey("Newer", region), `{"version":19,"stackName":"Newer","region":"`+region+`","resources":{},"imports":[]}`)
+	w.putRaw(w.states.StateKey("Newer", region), `{"version":20,"stackName":"Newer","region":"`+region+`","resources":{},"imports":[]}`)
 	w.succeeded(w.destroy(), says("whether stack Broken", "whether stack Newer"), lives(0))
 	// What a newer record says of its imports counts.
 	w = newWorld(t)
 	w.deploy(producer(true))
-	w.putRaw(w.states.StateKey("Newer", region), `{"version":19,"stackName":"Newer","region":"`+region+`","resources":{},`+
+	w.putRaw(w.states.StateKey("Newer", region), `{"version":20,"stackName":"Newer","region":"`+region+`","resources":{},`+
 		`"imports":[{"sourceStack":"App","sourceRegion":"`+region+`","exportName":"the-id"}]}`)
 	w.failed(w.destroy(), says("still imports the-id"), lives(1))
 	// A store that does not answer is asked again.

@@ -313,6 +313,9 @@ func (w *world) accounted(except ...string) {
 			for _, o := range rec.Orphans {
 				named[o.Resource.PhysicalID] = true
 			}
+			for _, s := range rec.Superseded {
+				named[s.Resource.PhysicalID] = named[s.Resource.PhysicalID] || s.IsHeld()
+			}
 		}
 		for _, id := range w.pending(stack) {
 			named[id] = true

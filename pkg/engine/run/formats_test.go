@@ -120,7 +120,8 @@ func formatApp(version string, replaced, failing bool) object {
 // TestEveryFormatGoesThroughTheLifeOfAStack takes a record of each version through deploys, a rollback and the destroy. It is
 // written back in the version that it came in; what says who the stack is stays, and what described values goes with them.
 func TestEveryFormatGoesThroughTheLifeOfAStack(t *testing.T) {
-	for version := 8; version <= state.NewestVersion; version++ {
+	const newestWithoutHold = 18 // TestOnlyADestroyDeletesAHeldCredential has the version after it.
+	for version := 8; version <= newestWithoutHold; version++ {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			w := newWorld(t)
 			w.engine.StateFormat = min(version, state.DefaultVersion)

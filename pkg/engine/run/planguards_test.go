@@ -136,6 +136,7 @@ func TestAnUnreadableOldResourceIsAssumedToExistIfNothingCouldHaveDeletedIt(t *t
 			w.deploy(resources(object{"A": with(topic(object{"FifoTopic": true}), c.policy), "Bad": with(topic(object{}), object{"DependsOn": "A"})}), noRollback)
 			if c.lose {
 				w.editSidecar(func(c *state.Sidecar) { c.Cleanup = nil })
+				w.editStored("App", func(rec *state.Record) { rec.Superseded = nil })
 			}
 			w.cloud.unread = func(context.Context, provider.Request) *provider.Error {
 				return &provider.Error{Kind: provider.KindUnsupported}

@@ -173,7 +173,9 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
 	storage.Notes = filepath.Join(opts.Dir, "uploads")
 	engine.AssetTargets = storage
-	engine.RegisterBucket = (&accounts.Registrar{Storage: storage, StateBucket: p.bucketName}).Register
+	engine.RegisterBucket = (&accounts.Registrar{Storage: storage, StateBucket: func(ctx context.Context) (statebucket.Found, error) {
+		return p.bucket.Found(ctx)
+	}}).Register
 	engine.Assets = &asset.Publisher{
 		Commands: true,
 		Create: func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {

@@ -154,10 +154,17 @@ func TestAPolicySeesAPendingDeletion(t *testing.T) {
 func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	w := newTables(t)
 	old, current := w.replaced()
-	// The old table still has to be deleted. That is recorded only in the stack's sidecar, a file next to its state. Hide the entry while the
+	// The old table still has to be deleted. Release 0.12.0 has recorded that only in the stack's sidecar. Hide the entry while the
 	// plan is computed. The deploy then finds a deletion that was not in the plan, although the state file has not changed.
 	states := w.plane.States()
 	app := w.app(keyedTable("b", ""), nil)
+	rec, stateETag, err := states.Load(t.Context(), "S", sandbox.DefaultRegion)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rec.Superseded = nil
+	must(states.Save(t.Context(), rec, stateETag))(t)
+
 	sidecar, etag, err := states.LoadSidecar(t.Context(), "S", sandbox.DefaultRegion)
 	if err != nil {
 		t.Fatal(err)

@@ -79,6 +79,8 @@ type Change struct {
 	// SkipsSnapshot is true if the run takes no final snapshot although a policy is Snapshot, as with --skip-final-snapshot or in a preview.
 	// The planner sets it.
 	SkipsSnapshot bool `json:"skipsSnapshot,omitempty"`
+	// Unprotects is the property whose deletion protection a destroy turns off before the delete. The planner sets it.
+	Unprotects string `json:"unprotects,omitempty"`
 	// Predecessor is set for a new stateful resource if a stack that has left the app has one with its logical ID and type. It names that
 	// resource as "Stack/Resource". The planner sets it.
 	Predecessor string `json:"predecessor,omitempty"`

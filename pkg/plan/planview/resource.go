@@ -400,6 +400,9 @@ func (d describer) notes(c diff.Change) (notes []string) {
 	if kept := d.retention(c); kept != "" {
 		add(kept)
 	}
+	if c.Unprotects != "" {
+		add("its deletion protection is turned off first")
+	}
 	if c.RetainedID != "" && c.Leftover == "" && !d.NoValues {
 		add(c.RetainedID)
 	}

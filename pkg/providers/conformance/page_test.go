@@ -110,7 +110,7 @@ An RDS instance or cluster is always deleted by its SDK provider, because Cloud 
 
 Cloud Control can't make every change that CloudFormation can. If the plan warns of that, pass ´--cloudformation TYPES´,
 or set ´cloudFormation´ in the same places. Each such resource then gets a CloudFormation stack named ´slipway-resource-…´.
-Slipway does this by itself for an update that:
+Slipway does this by itself for a few types, such as a GameLift game server group, and for an update that:
 
 - removes a write-only property, or promotes a read replica
 - changes the ´PrivateIpAddresses´ of a network interface, or the ´NetworkInterfaceId´ of a traffic mirror session

@@ -251,6 +251,8 @@ func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, err
 	if err != nil {
 		return provider.Progress{}, err
 	}
+	limit = min(limit, req.Limit(limit)) // The URL for the response lasts no longer than the ServiceTimeout.
+
 	now := p.Clock.Now()
 	if at.endsEarly(limit) && !now.Before(at.Until) {
 		return provider.Progress{}, &provider.Error{

@@ -35,7 +35,7 @@ func (m *machine[C]) keepCreated(c *Call[C], failure *provider.Error) {
 // timeout returns the error of an operation that has reached its deadline. last is the error of its last step, or nil.
 func (m *machine[C]) timeout(c *Call[C], last *provider.Error) error {
 	failure := &provider.Error{
-		Kind: provider.KindTimeout, Code: "NotStabilized", Message: fmt.Sprintf("%s was not ready in %s", c.Type, orElse(m.kind.Deadline, defaultDeadline)),
+		Kind: provider.KindTimeout, Code: "NotStabilized", Message: fmt.Sprintf("%s was not ready in %s", c.Type, m.limit(c.Request)),
 	}
 	if last != nil && c.pos.Operation == opCreate && m.inconclusive(c, last) {
 		failure.Message += ", and the last request has failed with " + last.Code

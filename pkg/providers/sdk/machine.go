@@ -92,7 +92,7 @@ func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos positio
 	if err != nil {
 		return provider.Progress{}, m.errors.wrap(err)
 	}
-	if m.clock.Now().Add(wait).After(m.deadline(pos)) {
+	if m.clock.Now().Add(wait).After(m.deadline(req, pos)) {
 		// The next wait would exceed the operation's deadline. Leave it to machine.run to report the timeout.
 		return provider.Progress{}, nil
 	}
@@ -194,7 +194,7 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 			return m.done(req, pos, live), nil
 		case wait <= 0:
 			continue
-		case m.clock.Now().Add(wait).After(m.deadline(pos)):
+		case m.clock.Now().Add(wait).After(m.deadline(req, pos)):
 			return provider.Progress{}, m.timeout(c, failure)
 		}
 		if pos.Phase == phaseUnknownOutcome || (pos.Phase == phaseWritable && pos.Tries == 0) {

@@ -78,14 +78,19 @@ func (m *machine[C]) onlyReads(c *Call[C]) bool {
 	return !c.pos.Stopped && !awaitsSignals(c) && m.sentAll(c)
 }
 
-func (m *machine[C]) deadline(pos position) time.Time {
-	return pos.Begun.Add(orElse(m.kind.Deadline, defaultDeadline))
+// limit returns how long an operation may take.
+func (m *machine[C]) limit(req provider.Request) time.Duration {
+	return req.Limit(orElse(m.kind.Deadline, defaultDeadline))
+}
+
+func (m *machine[C]) deadline(req provider.Request, pos position) time.Time {
+	return pos.Begun.Add(m.limit(req))
 }
 
 func (m *machine[C]) outstanding(c *Call[C]) provider.Outstanding {
 	out := provider.Outstanding{Leaves: c.pos.leaves}
 	if !c.pos.prolonged {
-		out.Deadline = m.deadline(*c.pos)
+		out.Deadline = m.deadline(c.Request, *c.pos)
 	}
 	if c.pos.Operation != opCreate || m.sentAll(c) {
 		return out

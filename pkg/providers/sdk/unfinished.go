@@ -71,7 +71,7 @@ func (m *machine[C]) awaitWritable(ctx context.Context, c *Call[C], pos *positio
 	}
 
 	busy := err == nil && level < m.writableAt(c)
-	if busy && c.now.Add(time.Minute).Before(m.deadline(*pos)) {
+	if busy && c.now.Add(time.Minute).Before(m.deadline(c.Request, *pos)) {
 		c.Waiting(texts.JoinNonEmpty(": ", provider.BusyReason, check.waiting))
 		return m.nextPoll(c.Request, pos), nil
 	}

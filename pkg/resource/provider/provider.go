@@ -32,6 +32,8 @@ const RouteHandOver Route = "hand-over"
 
 // Request is the input of one call to a Provider method, such as Create or Poll.
 type Request struct {
+	// Timeout is the user's limit on the time of the operation, or 0. See Limit.
+	Timeout   time.Duration
 	Stack     string
 	Region    string
 	Account   string
@@ -189,7 +191,9 @@ type Handle struct {
 // Progress is the result of one call to Create, Update, Delete or Poll. If the operation is done, Progress describes the resource.
 // Otherwise its Handle field holds the token with which to poll the operation.
 type Progress struct {
-	Done bool
+	// KeepsRoute is true if the physical ID is not that of the provider, so the state must keep the route that it belongs to.
+	KeepsRoute bool
+	Done       bool
 	// PhysicalID is the ID to store in the state (docs/maintainers/state-format.md#physical-ids). If it is set before Done, it is recorded
 	// immediately, so that a failed create can be cleaned up.
 	PhysicalID string

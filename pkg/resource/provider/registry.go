@@ -11,8 +11,7 @@ import (
 // uses its type's SDK provider (code that calls the service's own API) if there is one, and otherwise Cloud Control. An existing resource
 // stays with whichever of the two created it.
 //
-// A resource may have been created by an SDK provider that this release does not have. Cloud Control then manages the resource, if it
-// supports the type. SDK providers and Cloud Control use the same physical IDs for most types.
+// A resource may have been created by an SDK provider that only cdkd has. Cloud Control then manages the resource, if it supports the type.
 type Registry struct {
 	// Custom serves Custom::* and AWS::CloudFormation::CustomResource.
 	Custom Provider
@@ -33,6 +32,9 @@ type Registry struct {
 	// the request. Cloud Control needs that ID to take over an update. If Identifier is nil, Cloud Control can take over only the types
 	// whose physical ID is also their Cloud Control identifier (see SharesID).
 	Identifier func(Request) string
+	// ForeignID is Identifier for a resource whose SDK provider only cdkd has. certain is false if the result is a guess. If ForeignID is
+	// nil, Cloud Control gets the physical ID.
+	ForeignID func(Request) (id string, certain bool)
 }
 
 // IsCustom reports whether a type is a custom resource.
@@ -72,6 +74,8 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 		return nil, "", unsettable(typeName, unhandled)
 	case r.Direct[typeName] != nil:
 		return r.Direct[typeName], RouteSDK, nil
+	case elsewhere && r.ForeignID != nil && (recorded == RouteSDK || recorded == RouteHandOver):
+		return foreignIDs{Provider: r.CloudControl, identifier: r.ForeignID}, RouteCloudControl, nil
 	case elsewhere:
 		return r.CloudControl, RouteCloudControl, nil
 	case r.Fallback != nil:

@@ -22,7 +22,7 @@ type HandlerRules struct {
 	// Irreversible returns the properties that the patch of a rollback leaves alone, given the live properties. CloudFormation tells a
 	// handler that it rolls back, and Cloud Control does not. The function may be nil.
 	Irreversible func(rollback Edit, live map[string]any) []string
-	// NeedsStack is true if only CloudFormation can create the resource as the template says. It gets a CloudFormation stack of its own.
+	// NeedsStack is true if only CloudFormation can create the resource as the template says, or delete it. It gets a CloudFormation stack of its own.
 	NeedsStack bool
 	// Unpatchable lists the properties with which the update handler rejects or misapplies a patch. CloudFormation makes every update of a
 	// resource that has one of them. A rejection alone needs no row, because CloudFormation repeats every update that is rejected.
@@ -202,6 +202,8 @@ var handlerRules = map[string]HandlerRules{
 	"AWS::DocDBElastic::Cluster":           keeping("AdminUserPassword", ""),
 	"AWS::EC2::NetworkInterface":           {Source: "https://github.com/go-to-k/cdkd/issues/7099", Ignored: []string{"PrivateIpAddresses"}},
 	"AWS::EC2::TrafficMirrorSession":       {Source: updateMeasurements, Ignored: []string{"NetworkInterfaceId"}},
+	// Cloud Control can't create it.
+	"AWS::EC2::TransitGatewayMeteringPolicy": {Source: "https://github.com/go-to-k/cdkd/issues/8878", NeedsStack: true},
 	"AWS::EC2::Volume": {
 		Source: rejectedPatchesURL,
 		Refused: []RefusedValue{
@@ -218,9 +220,13 @@ var handlerRules = map[string]HandlerRules{
 	"AWS::ElastiCache::User":                    keeping("Passwords", "AuthenticationMode NoPasswordRequired"),
 	"AWS::ElasticBeanstalk::Environment":        keeping("OptionSettings", "PlatformArn TemplateName"),
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {Source: updateMeasurements, Refused: []RefusedValue{{"Conditions", anyValue}}},
-	"AWS::FSx::StorageVirtualMachine":           keeping("SvmAdminPassword", ""),
+	// Cloud Control can neither update nor delete it.
+	"AWS::FraudDetector::Detector":    {Source: "https://github.com/go-to-k/cdkd/issues/9003", NeedsStack: true},
+	"AWS::FSx::StorageVirtualMachine": keeping("SvmAdminPassword", ""),
 	// Every fleet has a Name. A patch closes the ports that GameLift has opened itself.
 	"AWS::GameLift::Fleet": {Source: cdkdCommit + "f76ee06ba4", Unpatchable: []string{"Name"}},
+	// Cloud Control can't create it.
+	"AWS::GameLift::GameServerGroup": {Source: "https://github.com/go-to-k/cdkd/issues/7549", NeedsStack: true},
 	"AWS::Glue::Job": {
 		Source: rejectedUpdatesURL,
 		Refused: []RefusedValue{

@@ -26,6 +26,8 @@ type Identity struct {
 	// IsRegionSetting is true if the resource is a region-wide setting, such as AWS::ApiGateway::Account. Many stacks may declare it, so
 	// none of them owns it.
 	IsRegionSetting bool
+	// StoredWithoutSource is true if cdkd's physical ID lacks the last part of Facts.IDFrom, so that the files of a stack must lack it too.
+	StoredWithoutSource bool
 	// FromRef converts the value of Ref to the SDK provider's physical ID, or returns "". It may be nil.
 	FromRef func(r Declared, ref string) string
 	// ARNTemplate is used instead of the schema's ARN template.

@@ -151,6 +151,7 @@ var ec2Types = []Facts{
 		IDFrom: []string{
 			"GroupId", "IpProtocol", "FromPort/=-1", "ToPort/=-1", "CidrIp/CidrIpv6/SourcePrefixListId/SourceSecurityGroupId",
 		},
+		Identity: Identity{StoredWithoutSource: true},
 		// The CDK adds the same rule to every stack that needs it.
 		Slots: []Slot{{
 			On:     "GroupId IpProtocol FromPort? ToPort? CidrIp? CidrIpv6? SourcePrefixListId? SourceSecurityGroupId? SourceSecurityGroupName?",

@@ -124,7 +124,7 @@ func (in *Installation) registerBucket(ctx context.Context, cfg aws.Config, obje
 			continue
 		}
 		target := asset.Target{Account: in.account, Region: region, Bucket: own.Bucket}
-		in.host.Diagnostics(assets.Register(ctx, target, in.bucket.Name))
+		in.host.Diagnostics(assets.Register(ctx, target, in.bucket))
 		// The list is needed only for this notice.
 		if users, err := assets.Registered(ctx, target, in.bucket.Name); err == nil && len(users) > 1 {
 			others := collections.Map(users[1:], func(b unused.StateBucket) string { return b.Name })

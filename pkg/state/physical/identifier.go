@@ -71,6 +71,34 @@ func CloudControlID(req provider.Request) string {
 	return strings.Join(ordered, "|")
 }
 
+// ForeignID returns the Cloud Control identifier of a resource that an SDK provider of cdkd has created, or "" if it is unknown. certain
+// is false if the physical ID stands in for a part that AWS assigns, because cdkd may have stored a name there.
+func ForeignID(req provider.Request) (id string, certain bool) {
+	t := req.Schema()
+	if len(t.PrimaryIdentifier) == 0 {
+		return req.PhysicalID, true
+	}
+
+	id = CloudControlID(req)
+	if strings.EqualFold(id, req.PhysicalID) { // AWS has put a name into lower case.
+		id = req.PhysicalID
+	}
+
+	certain = id != ""
+	for _, path := range t.PrimaryIdentifier {
+		if cmp.Or(Text(req.Attributes[path]), Text(req.Previous[path])) != "" {
+			continue
+		}
+
+		isName := t.Properties[path] != nil && !slices.Contains(t.ReadOnly, path)
+		if isName && isARN(id) && !strings.HasSuffix(strings.ToLower(path), "arn") {
+			id = Last(id)
+		}
+		certain = certain && isName && len(t.PrimaryIdentifier) == 1
+	}
+	return id, certain
+}
+
 // Keys returns strings that identify a resource within its account, whichever tool or provider created it. If two state entries have one of
 // these strings in common, they are the same resource. The result is nil for a custom resource, because its handler may return the same ID
 // for all resources. It is also nil for a region-wide setting, because several stacks may declare the same setting.

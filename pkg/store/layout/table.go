@@ -432,6 +432,12 @@ var (
 		Access:   Access{Provisioner: Read | Write, Rollout: Read | Write},
 		Contents: "the encrypted key for digests; each further control plane of the bucket has a suffix",
 	})
+	// The gc of cdkd deletes every old object of the asset bucket that no file with the name of a state or a journal mentions.
+	RegistrationPin = add(Entry{
+		Pattern:  "slipway/registered/{bucket}/rollback-journal.json",
+		Access:   Access{Publisher: Write},
+		Contents: "the address of this bucket's registration in an asset bucket, so that `cdkd gc` keeps it",
+	})
 	AssetRecord = add(Entry{
 		Pattern: "slipway/asset-records/{asset}/record.json", Retention: WhileNeeded,
 		Access:   Access{Publisher: Read | Write},

@@ -132,6 +132,7 @@ func (d *Stack) Apply(exports bool) {
 	if d.Applied {
 		d.secretOutputs.Record(l)
 	}
+	l.KeepName(d.Facts.Pseudo.StackName)
 	if d.Receiver != "" {
 		l.Record.SignalReceiver = d.Receiver
 		l.Record.SetFormer(state.Former{StackID: d.Receiver, StackName: l.Record.Former().StackName})

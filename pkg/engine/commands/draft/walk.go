@@ -155,7 +155,7 @@ func (w *Builder) gather(ctx context.Context, d *Stack) error {
 			gatherer.Sources = append(gatherer.Sources, source.Working)
 		}
 	}
-	d.Facts, d.Template, problems, err = gatherer.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Persisted)), w.earlier)
+	d.Facts, d.Template, problems, err = gatherer.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(d.Requested.StackRef, l.Record), w.earlier)
 	if d.Undecided = d.Facts.Undecided; err != nil || d.Undecided != "" {
 		d.Template = nil
 		s.Planner.Facts.MarkPending(ctx, d.Requested, w.earlier)

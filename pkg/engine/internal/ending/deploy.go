@@ -57,6 +57,9 @@ func (c *closing) finishSuccess(ctx context.Context) error {
 	if err := d.recordUses(); err != nil {
 		return err
 	}
+	if err := d.convertStates(ctx); err != nil {
+		return err
+	}
 
 	if err := c.saveGeneration(ctx, d.recordSettings()); err != nil {
 		return err

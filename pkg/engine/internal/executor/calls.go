@@ -134,8 +134,8 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 		req.FinalSnapshot = input.FinalSnapshot
 		op.PhysicalID = req.PhysicalID
 	}
-	if input.Dispose {
-		p = disposer{p}
+	if input.Dispose || input.Unprotect {
+		p = disposer{Provider: p, keepsContents: !input.Dispose}
 	}
 	if input.SparesStore {
 		p = sparing{p}
@@ -215,7 +215,14 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		}
 		responded := e.Clock.Now()
 		op.NotBefore = responded.Add(clock.Wall(e.Clock)(progress.RetryAfter))
-		switch end, ends := c.endOfWait(o, op); {
+		end, ends := c.endOfWait(o, op)
+		timesOut := !ends && c.mayTimeOut(op, progress)
+		if timesOut {
+			end, ends = e.timeoutAt(c.input, op), true
+		}
+		switch {
+		case timesOut && !responded.Before(end):
+			return e.timeOut(ctx, c, op, progress)
 		case ends && !responded.Before(end):
 			return e.endWait(ctx, c, op, progress)
 		case ends && op.NotBefore.After(end):
@@ -381,7 +388,7 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 		BalancedName: in.BalancedName, TwoPartName: in.TwoPartName, Yielding: in.Yielding,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
 		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Signals: in.Signals,
-		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview, Guards: in.Guards,
+		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview, Guards: in.Guards, Timeout: in.Timeout,
 	}
 	if in.Before.IsZero() {
 		return req, nil, nil

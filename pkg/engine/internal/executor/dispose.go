@@ -11,9 +11,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
-// disposer deletes a resource that a preview has created. It turns deletion protection off with an ordinary update, and then deletes the
-// resource with its contents and without its backups.
-type disposer struct{ provider.Provider }
+// disposer turns a resource's deletion protection off with an ordinary update, and then deletes the resource.
+type disposer struct {
+	provider.Provider
+	// keepsContents is false for a resource that a preview has created, which is deleted with its contents and without its backups.
+	keepsContents bool
+}
 
 // unprotecting precedes the provider's name in the handle of that update, and ends its idempotency token.
 const unprotecting = "-unprotect-"
@@ -22,7 +25,7 @@ const unprotecting = "-unprotect-"
 func (d disposer) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	update, protected := d.unprotect(ctx, req)
 	if !protected {
-		return d.Provider.Delete(ctx, withContents(req))
+		return d.Provider.Delete(ctx, d.deletion(req))
 	}
 	progress, err := d.Update(ctx, update)
 	return d.afterUpdate(ctx, req, progress, err)
@@ -32,7 +35,7 @@ func (d disposer) Delete(ctx context.Context, req provider.Request) (provider.Pr
 func (d disposer) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	name, updating := strings.CutPrefix(h.Provider, unprotecting)
 	if !updating {
-		return d.Provider.Poll(ctx, withContents(req), h)
+		return d.Provider.Poll(ctx, d.deletion(req), h)
 	}
 	update, _ := d.unprotect(ctx, req)
 	h.Provider = name
@@ -42,7 +45,7 @@ func (d disposer) Poll(ctx context.Context, req provider.Request, h provider.Han
 
 func (d disposer) afterUpdate(ctx context.Context, req provider.Request, progress provider.Progress, err error) (provider.Progress, error) {
 	if err == nil && progress.Done || provider.IsNotFound(err) {
-		return d.Provider.Delete(ctx, withContents(req))
+		return d.Provider.Delete(ctx, d.deletion(req))
 	}
 	if progress.Handle != nil {
 		h := *progress.Handle
@@ -66,6 +69,7 @@ func (d disposer) unprotect(ctx context.Context, req provider.Request) (update p
 	live, err := d.Read(ctx, read)
 	gone := provider.IsNotFound(err)
 	update = req
+	update.FinalSnapshot = ""
 	update.Token += unprotecting
 	update.Operation += unprotecting
 	update.Previous = collections.Merge(req.Previous)
@@ -86,8 +90,12 @@ func (d disposer) unprotect(ctx context.Context, req provider.Request) (update p
 	return update, protected
 }
 
-// withContents returns the request for a delete that keeps nothing.
-func withContents(req provider.Request) provider.Request {
+// deletion returns the request for the delete.
+func (d disposer) deletion(req provider.Request) provider.Request {
+	if d.keepsContents {
+		return req
+	}
+
 	req.DeleteContents = true
 	for _, option := range resourcetype.DeleteOptions(req.Type, req.Previous) {
 		if option.Snapshot || option.Backups {

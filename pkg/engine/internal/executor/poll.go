@@ -22,8 +22,10 @@ func (e Executor) Poll(ctx context.Context, o Invocation, input runstore.Operati
 		// Execute reports an error that persists.
 		progress, err := e.peek(input.Acting(ctx, o.RunID), o, input, op)
 		unmoved := err == nil && !progress.Done && progress.Handle != nil && bytes.Equal(progress.Handle.Data, op.Handle.Data)
-		if unmoved && (progress.Throttled || texts.Clip(progress.Waiting, maxWaiting) == op.Waiting) {
-			op.NotBefore = e.Clock.Now().Add(progress.RetryAfter)
+		next := e.Clock.Now().Add(progress.RetryAfter)
+		isInTime := input.Timeout == 0 || next.Before(e.timeoutAt(input, op))
+		if unmoved && isInTime && (progress.Throttled || texts.Clip(progress.Waiting, maxWaiting) == op.Waiting) {
+			op.NotBefore = next
 			return op, nil
 		}
 	}

@@ -103,6 +103,9 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	}
 	if before != nil && input.Operation.Action == plan.ActionUpdate {
 		before.AfterUpdate(after)
+		if p.KeepsRoute {
+			after.ProvisionedBy = before.ProvisionedBy
+		}
 		restore.CountUpdate(after)
 		keyusers.RecordEarlier(before, after)
 		if after.Attributes == nil {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -22,14 +24,21 @@ const failsLate = "its delete fails after the resources that use it are gone"
 // checkDeletionProtection refuses a destroy if AWS reports deletion protection on a resource that it would delete. The state is not
 // evidence enough, because the protection can be changed by hand, and often stays on when it is removed from the template.
 func (c *planning) checkDeletionProtection(ctx context.Context) (diags diag.Diagnostics, _ error) {
-	if c.working.Group.Preview { // Its destroy turns the protection off.
+	if c.working.Group.Preview || LiftsProtection(c.req) { // The destroy turns the protection off.
 		return nil, nil
 	}
 	// The plan run has just checked all stacks, and each stack's own run checks again under its lock.
 	if c.at.pass == deploymentPass && trustsPlanRun(c.req) {
 		return nil, nil
 	}
-	var reads []*liveRead
+	for _, read := range c.readProtection(ctx) {
+		diags = append(diags, c.judgeProtection(read)...)
+	}
+	return diags, ctx.Err()
+}
+
+// readProtection reads the resources that a destroy deletes, and that can have deletion protection.
+func (c *planning) readProtection(ctx context.Context) (reads []*liveRead) {
 	for i, change := range c.plan.View.Changes {
 		if r := c.destroyedBy(change); r != nil {
 			if settings := protectionSettings(r); len(settings) > 0 {
@@ -38,10 +47,26 @@ func (c *planning) checkDeletionProtection(ctx context.Context) (diags diag.Diag
 		}
 	}
 	c.readLive(ctx, reads)
-	for _, read := range reads {
-		diags = append(diags, c.judgeProtection(read)...)
+	return reads
+}
+
+// LiftsProtection reports whether a run turns off the deletion protection of the resources that it deletes.
+func LiftsProtection(req request.Request) bool {
+	return req.Options.RemoveDeletionProtection && situationOf(req).command == runlog.CommandDestroy
+}
+
+// markUnprotected sets diff.Change.Unprotects. Where a read does not show the setting, the state decides, as it does for the delete.
+func (c *planning) markUnprotected(ctx context.Context) {
+	if !LiftsProtection(c.req) {
+		return
 	}
-	return diags, ctx.Err()
+
+	for _, read := range c.readProtection(ctx) {
+		if !provider.IsNotFound(read.err) {
+			settings := collections.Merge(read.resource.ResolvedProperties(), read.found.Properties)
+			c.plan.View.Changes[read.change].Unprotects = protectedBy(read.properties, settings)
+		}
+	}
 }
 
 // destroyedBy returns the resource that a change of a destroy deletes, or nil. That may be the remnant of a failed create.
@@ -127,8 +152,14 @@ func protectedBy(settings []string, properties map[string]any) string {
 
 // adviseOnProtection says how to turn a resource's protection off, and how to retain the resource.
 func (c *planning) adviseOnProtection(change diff.Change, r *state.Resource) diag.Text {
-	const inAWS = "Turn the protection off in AWS. "
-	const inApp = "Turn the protection off in the app and deploy it, or turn it off in AWS. "
+	inAWS := "Turn the protection off in AWS. "
+	inApp := "Turn the protection off in the app and deploy it, or turn it off in AWS. "
+	if situationOf(c.req).command == runlog.CommandDestroy {
+		const lift = "--remove-deletion-protection lets the destroy do that. "
+		inAWS += lift
+		inApp += lift
+	}
+
 	const withoutOption = "To retain the resource, pass --delete-retained=false."
 	unused := change.Leftover != ""
 	switch {

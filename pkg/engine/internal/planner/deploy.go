@@ -45,6 +45,8 @@ type comparison struct {
 	reusable    workingstate.Reusable
 	rewrites    []SlotEdit
 	differences diag.Diagnostics
+	// unproven has the secrets that count as changed only because they can't be compared.
+	unproven []secrets.LostPlace
 	// stableValues has the live values of the resources that readUnseen has found stable, by logical ID.
 	stableValues map[string]map[string]any
 }
@@ -61,7 +63,7 @@ func (c *comparison) run(ctx context.Context) error {
 	for _, stage := range [][]step{
 		{c.gather},
 		{judge(ofTemplate), c.planIgnoredTags},
-		{c.repairRedacted, c.concealPlaintext, c.prepareRestore, c.readUnseen},
+		{c.repairRedacted, c.concealPlaintext, c.recoverDigests, c.prepareRestore, c.readUnseen},
 		{c.compareWithSlots},
 		{c.keepRewrites, c.markCustomUpdates, judge(ofComparison)},
 		{c.orderRecreations, judge(ofRecreations)},
@@ -127,7 +129,7 @@ func (c *comparison) gather(ctx context.Context) error {
 	if !t.Unexpanded && c.add(template.Validate(t)) {
 		return nil
 	}
-	f, expanded, more, err := c.Facts.Gather(ctx, c.req, c.stack, t, c.working, p.file.Identity.Pseudo(resolver.PseudoOf(c.stack, c.working.Persisted)), c.earlier)
+	f, expanded, more, err := c.Facts.Gather(ctx, c.req, c.stack, t, c.working, p.file.Identity.Pseudo(c.stack.StackRef, c.working.Persisted), c.earlier)
 	if err != nil {
 		return err
 	}

@@ -73,6 +73,8 @@ type File struct {
 	Repairs map[string]secrets.Repair `json:"repairs,omitempty"`
 	// Concealment removes the secrets that the state has in clear text. It is nil if there are none.
 	Concealment *secrets.Concealment `json:"concealment,omitempty"`
+	// Recovered has the lost digests of the secrets that the plan has found unchanged in AWS. It is nil if there are none.
+	Recovered *secrets.Concealment `json:"recovered,omitempty"`
 	// Paths has the construct paths that the entries of the state lack, by logical ID. A deploy that succeeds records them.
 	Paths map[string]string `json:"paths,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other owners.

@@ -22,6 +22,7 @@ func (f File) LoadWorking(ctx context.Context, files stackstate.Files) (*working
 	}
 
 	f.Identity.Begin(ws)
+	ws.KeepName(f.Facts.Pseudo.StackName)
 	f.beginAssets(ws)
 	f.beginAPIs(ws)
 	return ws, nil

@@ -116,6 +116,7 @@ func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, er
 	file.Slots = nil
 	file.Repairs = nil
 	file.Concealment = nil
+	file.Recovered = nil
 	file.Warnings = nil
 	return file, nil
 }

@@ -45,7 +45,7 @@ func (c routedChange) checkOwnStack() diag.Diagnostics {
 	case c.req.Options.CloudFormation.Match(change.Type):
 		note.Detail = "that route is chosen for " + change.Type
 	case resourcetype.HandlersOf(change.Type).NeedsStack:
-		note.Detail = "Cloud Control can't create it as the template says"
+		note.Detail = "Cloud Control can't manage it as the template says"
 	case c.reshards(change):
 		note.Detail = "only CloudFormation follows the UpdatePolicy " + resourcetype.OnlineResharding
 	case len(c.unpatched(change)) > 0:

@@ -206,3 +206,11 @@ func (c *comparison) checkDependsOn() diag.Diagnostics {
 	}
 	return diags
 }
+
+// checkTimeouts refuses the resource timeouts of an upload or a flow that are not valid.
+func (c *planning) checkTimeouts() diag.Diagnostics {
+	if err := c.req.Options.ResourceTimeouts.Check(); err != nil {
+		return diag.From(err)
+	}
+	return nil
+}

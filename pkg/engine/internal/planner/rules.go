@@ -1,6 +1,9 @@
 package planner
 
-import "github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+import (
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+)
 
 // This file lists every rule of the planner, by phase and in the order in which the phases come. To add a rule, write its function in the
 // file of its subject, and add a row. testdata/rules.txt shows the rules by situation.
@@ -15,6 +18,7 @@ const codeNetworkConflict = "network_conflict"
 var (
 	// The stack's account can't be read without the role. A nested stack has the role of its parent.
 	beforeLoading = phase[*planning]{
+		{code: "invalid_usage", in: outermost, judge: pure((*planning).checkTimeouts)},
 		{code: "role_unusable", except: []situations{inDeployment | inNested}, judge: (*planning).checkRole},
 	}
 	// This phase comes first, because any other error would be about a state that the caller has not seen.
@@ -24,6 +28,7 @@ var (
 	ofState = phase[*planning]{
 		{code: "state_overwritten", judge: (*planning).warnOverwritten},
 		{code: "stack_in_transit", lenient: true, judge: (*planning).checkOwnership},
+		{code: workingstate.CodeUnhonoured, lenient: true, judge: pure((*planning).checkUnfinishedRollback)},
 	}
 	// A nested stack is destroyed and rolled back with its parent, and its name is derived.
 	ofIdentity = phase[*planning]{
@@ -42,6 +47,7 @@ var (
 		{code: "snapshot_unsupported", in: deploy, judge: pure((*comparison).checkSnapshots)},
 		{code: "dependency_not_created", in: deploy, judge: pure((*comparison).checkDependsOn)},
 		{code: codeInvalidMetadata, in: deploy, judge: pure((*comparison).checkMetadata)},
+		{code: workingstate.CodeUnhonoured, in: deploy, lenient: true, judge: (*comparison).checkUnsettledDeletes},
 	}
 	ofComparison = phase[*comparison]{
 		{code: codes.RevertDiffers, in: deploy, judge: pure((*comparison).warnOfRevert)},
@@ -76,6 +82,7 @@ var (
 	ofNeeds = phase[*comparison]{
 		{code: "not_reused", in: deploy, judge: (*comparison).warnOfUnreusable},
 		{code: "secret_missing", in: deploy, judge: pure((*comparison).checkSecretsAreKnown)},
+		{code: "secret_uncompared", in: deploy, lenient: true, ifValid: true, judge: pure((*comparison).checkUnprovenReplacements)},
 		{code: codes.DataLoss, in: deploy, lenient: true, ifValid: true, judge: pure((*comparison).checkDataLoss)},
 		{code: "type_change", in: deploy | inDeployment, judge: pure((*comparison).warnOfNewTypes)},
 	}
@@ -104,6 +111,7 @@ var (
 		{code: "deletion_protection", in: deploy, judge: pure((*planning).warnOfDeletionProtection)},
 		{code: "deletion_protection", in: destroy, lenient: true, judge: (*planning).checkDeletionProtection},
 		{code: "own_stack", in: deploy | destroy, lenient: true, judge: pure((*planning).checkOwnStackRemovals)},
+		{code: "held_credential", in: deploy | rollback, lenient: true, judge: (*planning).checkHeldCredentials},
 	}
 	ofDeletes = phase[*planning]{
 		{code: "delete_option_dropped", lenient: true, judge: pure((*planning).checkDeleteOptions)},

@@ -58,7 +58,15 @@ func (c *comparison) findNeeds(ctx context.Context) error {
 
 // checkSecretsAreKnown refuses a change that writes a secret which the run does not have.
 func (c *comparison) checkSecretsAreKnown() diag.Diagnostics {
-	return c.places.Missing(c.plan.needs...)
+	diags := c.places.Missing(c.plan.needs...)
+	for _, change := range c.result.Changes {
+		id := change.LogicalID
+		writes := slices.Contains([]diff.Action{diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace}, change.Action)
+		if writes && (!change.Speculative || followsReplacement(change, c.result.Changes)) {
+			diags = append(diags, c.places.MissingAttributes(id, c.deps[id], c.working.Persisted)...)
+		}
+	}
+	return diags
 }
 
 func (c *comparison) warnOfClearText() diag.Diagnostics {

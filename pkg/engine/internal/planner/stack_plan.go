@@ -74,6 +74,7 @@ func (planner Planner) planStack(
 	c.exemptRemovals(ctx)
 	c.markUnemptied()
 	c.markSkippedSnapshots()
+	c.markUnprotected(ctx)
 	if err := c.judge(ctx, ofDenials); err != nil {
 		return c.refuse(err)
 	}
@@ -182,6 +183,7 @@ func (c *planning) planDestroy(ctx context.Context) error {
 	ws := c.working
 	p.file.Identity.Ends = true
 	ws.AdoptReceiver()
+	ws.AdoptHeld()
 	if err := c.findLeftovers(ctx, c.stack, ws, p); err != nil {
 		return err
 	}

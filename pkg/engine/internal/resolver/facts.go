@@ -1,12 +1,10 @@
 package resolver
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
@@ -16,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
@@ -245,8 +242,6 @@ func (f FactSet) Generation(given map[string]string) state.Generation {
 func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, ws *workingstate.State, pseudo intrinsic.Pseudo, earlier *EarlierStacks) (FactSet, *template.Template, diag.Diagnostics, error) {
 	pseudo.NotificationARNs = s.NotificationARNs
 	pseudo.Simulated = g.Lookups.Simulated
-	former := ws.Record.Former()
-	pseudo.StackName, pseudo.StackID = cmp.Or(former.StackName, pseudo.StackName), cmp.Or(former.StackID, pseudo.StackID)
 	f := FactSet{Pseudo: pseudo, Outside: restore.Outside{}, planned: map[string]bool{}}
 	params, err := g.parameters(ctx, req.VaultRun(), s, t, ws.Generation)
 	if err != nil {
@@ -289,37 +284,4 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 	f.noteOutside(t)
 	f.Types, more = g.Types(ctx, s.StackRef, liveTypes(t, f.Conditions))
 	return f, t, append(diags, more...), nil
-}
-
-// PseudoOf returns the pseudo parameters of a stack. A stack that cdkd has deployed keeps the stack ID that its names were derived from.
-func PseudoOf(s request.Stack, rec *state.Record) intrinsic.Pseudo {
-	// A resource may be named after a nested stack, and services don't accept "~" in a name.
-	legal := strings.ReplaceAll(s.Name, "~", "-")
-	p := intrinsic.PseudoFor(s.Account, s.Region, legal)
-	if rec == nil {
-		return p
-	}
-	if legal != s.Name && namedAfter(rec, s.Name) {
-		p = intrinsic.PseudoFor(s.Account, s.Region, s.Name) // cdkd has deployed it
-	}
-	recorded := make([]any, 0, len(rec.Resources)+1)
-	recorded = append(recorded, rec.Outputs)
-	for _, r := range rec.Resources {
-		recorded = append(recorded, r.Properties, r.PhysicalID)
-	}
-	return p.WithRecordedStackID(recorded...)
-}
-
-// namedAfter reports whether a resource of a nested stack uses the name that cdkd gives the stack.
-func namedAfter(rec *state.Record, name string) bool {
-	for _, r := range rec.Resources {
-		if resourcetype.IsStack(r.ResourceType) {
-			continue // the ID of a nested stack always contains that name
-		}
-		text, err := format.Marshal([]any{r.PhysicalID, r.Properties})
-		if err == nil && strings.Contains(string(text), name) {
-			return true
-		}
-	}
-	return false
 }

@@ -131,6 +131,10 @@ type OperationInput struct {
 	FinalSnapshot string `json:"finalSnapshot,omitempty"`
 	// Dispose is true if the operation deletes a resource that its preview has created, whatever protects it.
 	Dispose bool `json:"dispose,omitempty"`
+	// Unprotect is true if the operation turns the resource's deletion protection off before it deletes it.
+	Unprotect bool `json:"unprotect,omitempty"`
+	// Timeout is the user's limit on the time of the operation, or 0.
+	Timeout time.Duration `json:"timeout,omitempty"`
 	// Restored has the attributes that the reverted resource reports with their earlier values. See provider.RestoredAttribute.
 	Restored map[string]any `json:"restored,omitempty"`
 	// Earlier has the attributes that a custom resource had before the deploy that is rolled back. It keeps those that its handler's

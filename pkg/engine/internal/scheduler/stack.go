@@ -86,6 +86,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if s.Number == 1 {
 		planner.ApplyRepairs(s.working, s.File.Repairs)
 		s.File.Concealment.Apply(s.working)
+		s.File.Recovered.Apply(s.working)
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
 		s.working.RememberUnstable(s.File.Journaled)

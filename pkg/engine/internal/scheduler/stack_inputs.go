@@ -108,6 +108,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		}
 	}
 	in.Preview = s.Request.Options.Group.Preview
+	in.Timeout = s.Request.Options.ResourceTimeouts.For(planned.Type)
 	written := s.writesBefore(planned)
 	if in.Nested() {
 		in.PolicyWritten = s.policyBefore(planned)
@@ -125,6 +126,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Before = raw
 		in.Stored = s.working.SecretsOf(planned.LogicalID, before)
 		in.Dispose = (planned.Action == plan.ActionDelete || planned.DeleteFirst) && s.working.Group.Disposable(stackgroup.KeyOf(before))
+		in.Unprotect = planned.Action == plan.ActionDelete && planner.LiftsProtection(s.Request)
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
 	if err := s.prepareForInUse(ctx, &in, before); err != nil {

@@ -147,26 +147,31 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 		}
 	}
 	if pl.isAttribute(name) {
-		id, _, _ := strings.Cut(name, ".")
-		d := diag.Diagnostic{
-			Severity: diag.Error, Code: "secret_missing", Summary: "attribute " + name + " is needed and not known",
-			Detail: "the handler of " + id + " returned it with NoEcho, Slipway has no copy that it can decrypt, and " + why,
-			Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
-		}
-		if r := pl.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
-			d.Detail = "it is a credential, so it was not kept, and " + why
-			d.Next = "Change a property of " + id + " too, so that it is read again."
-			if _, once := provider.SecretAttribute(r.Type); once {
-				d.Next = "Raise the Serial of " + id + ": AWS returns the secret only for a new key."
-			}
-		}
-		return d
+		return pl.neededAttribute(name, why)
 	}
 	return diag.Diagnostic{
 		Severity: diag.Error, Code: "secret_missing", Summary: "parameter " + name + " is needed and was not given",
 		Detail: "it is a NoEcho parameter, so its value was not kept, and " + why,
 		Next:   "Supply it: --parameters " + name + "=…",
 	}
+}
+
+// neededAttribute is needed for the attribute of a resource.
+func (pl *Places) neededAttribute(name, why string) diag.Diagnostic {
+	id, _, _ := strings.Cut(name, ".")
+	d := diag.Diagnostic{
+		Severity: diag.Error, Code: "secret_missing", Summary: "attribute " + name + " is needed and not known",
+		Detail: "the handler of " + id + " returned it with NoEcho, Slipway has no copy that it can decrypt, and " + why,
+		Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
+	}
+	if r := pl.Template.Resources[id]; r != nil && !provider.IsCustom(r.Type) {
+		d.Detail = "it is a credential, so it was not kept, and " + why
+		d.Next = "Change a property of " + id + " too, so that it is read again."
+		if _, once := provider.SecretAttribute(r.Type); once {
+			d.Next = "Raise the Serial of " + id + ": AWS returns the secret only for a new key."
+		}
+	}
+	return d
 }
 
 // keeps reports whether this run lacks the value of a secret.

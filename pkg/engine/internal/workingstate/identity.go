@@ -34,6 +34,8 @@ type Identity struct {
 	// Parent is the parent of a nested stack, and LogicalID is the nested stack's resource in it.
 	Parent    string `json:"parent,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
+	// Name is the AWS::StackName of a nested stack that its state has, or that cdkd has given it. It is "" if Slipway derives the name.
+	Name string `json:"name,omitempty"`
 	// Ends is true if the run destroys the stack, and so also its signal receiver.
 	Ends bool `json:"ends,omitempty"`
 	// BalancedNames is true below a root stack that release 0.5.0 or a later one has created. Users' policies depend on the names of the others.
@@ -48,6 +50,7 @@ func (id Identity) Begin(ws *State) {
 	ws.Claimed = id.Claimed
 	if id.Ends {
 		ws.AdoptReceiver()
+		ws.AdoptHeld()
 		ws.withdrawExports()
 	}
 	if ws.Persisted != nil || id.Version == 0 {
@@ -67,16 +70,14 @@ func (id Identity) Begin(ws *State) {
 	}
 }
 
-// Pseudo returns p with the stack ID that the stack has had since it was created.
-func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
+// derive returns p with the name and the ID that follow from the stack's identity.
+func (id Identity) derive(p intrinsic.Pseudo) intrinsic.Pseudo {
 	if id.BalancedNames {
 		short := resourcetype.LimitedStackName(p.StackName)
 		p.StackID = strings.Replace(p.StackID, p.StackName, short, 1)
 		p.StackName = short
 	}
 	switch {
-	case id.Signals != "":
-		p.StackID = id.Signals
 	case id.StackID:
 		p.StackID = p.StackID[:strings.LastIndexByte(p.StackID, '/')+1] + state.StackIDEnd(id.Instance)
 	case id.Instance != "":
@@ -89,7 +90,8 @@ func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
 // ID. wanted is the format version for a new stack, or 0 for the default.
 func (f IdentityFinder) Identify(ctx context.Context, ref addrs.StateAddress, rec *state.Record, wanted int) (Identity, error) {
 	if rec != nil {
-		return Identity{Version: rec.Version, Instance: rec.StackInstanceID, StackID: rec.StackIDFromInstance, Signals: rec.SignalReceiver}, nil
+		name, err := f.nestedName(ctx, ref, rec)
+		return Identity{Version: rec.Version, Instance: rec.StackInstanceID, StackID: rec.StackIDFromInstance, Signals: rec.SignalReceiver, Name: name}, err
 	}
 	id := Identity{Version: cmp.Or(wanted, f.StateFormat, state.DefaultVersion)}
 	if err := state.CheckNewVersion(id.Version); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -74,9 +75,9 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 	reverted := reason == state.ReasonRollbackClean
 
 	var ended []runlog.Op
-	failing := map[string]bool{}
+	byID := map[string]plan.Operation{}
 	for _, planned := range of.Operations {
-		failing[planned.ID] = planned.Failing
+		byID[planned.ID] = planned
 		op, ok := ops[planned.ID]
 		// After a rollback, the segment needs its failure, because only then does it replace the one that the rollback began with.
 		needless := op.OnlyReverts || (runstore.Stopped(op) && op.NoEffect)
@@ -94,12 +95,12 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 		}
 
 		before := runstore.Resource(op.Before)
-		if before != nil && failing[op.OpID] {
+		if before != nil && byID[op.OpID].Failing {
 			unfinished.Mark(before, provider.Unfinished{}) // No rollback returns to it.
 		}
 		switch {
 		case op.Status == runlog.OpSucceeded, op.Unfinished && !reverted, runstore.NestedUnfinished(op): // a nested stack's own journal has its progress
-			seg.Operations = append(seg.Operations, completed(op, before))
+			seg.Operations = append(seg.Operations, completed(op, before, byID[op.OpID]))
 		case op.Status == runlog.OpFailed, runstore.NotRepeated(op) && op.Stage == retry.StageDeleted:
 			failed, err := j.failed(ctx, h, op, before)
 			if err != nil {
@@ -116,7 +117,7 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 	return seg, nil
 }
 
-func completed(op runlog.Op, before *state.Resource) state.CompletedOperation {
+func completed(op runlog.Op, before *state.Resource, planned plan.Operation) state.CompletedOperation {
 	done := state.CompletedOperation{
 		LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(op.Action), ResourceType: op.Type,
 		PhysicalID: op.PhysicalID, PreviousState: before, Overwritten: op.Overwritten,
@@ -132,6 +133,10 @@ func completed(op runlog.Op, before *state.Resource) state.CompletedOperation {
 		done.Properties = after.Properties
 	case before != nil:
 		done.ProvisionedBy = before.ProvisionedBy
+	}
+
+	if op.Action == plan.ActionReplace && before != nil && after != nil && !done.DeletedFirst && !physical.SameID(before, after) {
+		done.KeepsOld(planned.Retain)
 	}
 	return done
 }

@@ -19,6 +19,9 @@ import (
 // PrefixSeparator joins the prefixes of several deployments in request.Passed.Deployment.
 const PrefixSeparator = ","
 
+// CodeUnhonoured is the code of the refusal of a file with a field of cdkd that Slipway can't act on.
+const CodeUnhonoured = "unhonoured_field"
+
 // Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
 // is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of, and skips obsolete segments.
 func (j Journal) Replay(
@@ -38,6 +41,13 @@ func (j Journal) Replay(
 	})
 	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
 		return replay, "", diags, nil
+	}
+	if field := journal.UnhonouredField(); field != "" {
+		return replay, "", nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: CodeUnhonoured, Summary: "the rollback journal has the field " + field + ", which Slipway can't honour",
+			Detail: "cdkd has written it to keep its rollback from deleting some resources",
+			Next:   "Nothing was changed. Run cdkd rollback, or deploy the app to keep the changes.",
+		}}
 	}
 	if !o.Force && s.Name == state.OutermostStack(s.Name) {
 		if diags, err = ws.refuseLateSegments(ctx, j.States.Of(s), journal); err != nil || diags.HasErrors() {

@@ -32,7 +32,7 @@ func TestAJournalEntryNamesItsProvider(t *testing.T) {
 		{"an update", before, after, "after", object{"P": "p"}}, {"a creation", nil, after, "after", object{"P": "p"}},
 		{"a deletion", before, runlog.Entry{}, "before", nil}, {"a deletion of what was never made", nil, runlog.Entry{}, "", nil},
 	} {
-		got := completed(runlog.Op{After: c.after}, c.before)
+		got := completed(runlog.Op{After: c.after}, c.before, plan.Operation{})
 		if d := cmp.Diff(c.properties, got.Properties); got.ProvisionedBy != c.by || d != "" {
 			t.Errorf("%s: got %+v, want the properties %v, provisioned by %q", c.name, got, c.properties, c.by)
 		}

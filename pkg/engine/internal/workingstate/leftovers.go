@@ -41,6 +41,9 @@ func (ws *State) Unused(name string) []state.Orphan {
 	for _, old := range ws.Cleanup {
 		all = append(all, state.Orphan{LogicalID: old.LogicalID, Resource: old.Resource})
 	}
+	for _, held := range ws.Held() {
+		all = append(all, state.Orphan{LogicalID: held.LogicalID, Resource: held.Resource})
+	}
 	return slices.DeleteFunc(all, func(o state.Orphan) bool {
 		return o.Resource.PhysicalID != name && (o.LogicalID != name || ws.Record.Resources[name] != nil)
 	})
@@ -56,6 +59,11 @@ func NeededByRollback(op state.CompletedOperation) bool {
 // Release stops tracking a resource as an orphan or as one that awaits deletion. The resource stays in AWS.
 func (ws *State) Release(r *state.Resource) {
 	ws.DropCleanup(r)
+	isReleased := func(s state.Superseded) bool { return physical.SameID(s.Resource, r) }
+	if slices.ContainsFunc(ws.Record.Superseded, isReleased) {
+		ws.Record.Superseded = slices.DeleteFunc(slices.Clone(ws.Record.Superseded), isReleased)
+		ws.Changed = true
+	}
 	if left := slices.DeleteFunc(slices.Clone(ws.Record.Orphans), func(o state.Orphan) bool { return physical.SameID(o.Resource, r) }); len(left) < len(ws.Record.Orphans) {
 		ws.Record.Orphans = left
 		ws.Changed = true
@@ -94,5 +102,5 @@ func (ws *State) HasResources() bool { return len(ws.Record.Resources) > 0 || le
 
 // Empty reports whether the stack has no resources, no orphans and nothing that awaits deletion.
 func (ws *State) Empty() bool {
-	return !ws.HasResources() && len(ws.Record.Orphans) == 0
+	return !ws.HasResources() && len(ws.Record.Orphans) == 0 && len(ws.Held()) == 0
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
 
 // keepGenerations records which generations of generated names have been used, before the state is saved. It covers the resources that have
@@ -58,37 +57,6 @@ func (ws *State) keepRetained() {
 			ws.Sidecar.Retained = append(slices.Clone(ws.Sidecar.Retained), id)
 			slices.Sort(ws.Sidecar.Retained)
 		}
-	}
-}
-
-// adoptSuperseded adds the old resources that cdkd's replacements have left in the state to Cleanup.
-func (ws *State) adoptSuperseded() {
-	if ws.Persisted == nil {
-		return
-	}
-	for _, s := range ws.Persisted.Superseded {
-		if !physical.SameID(ws.Persisted.Resources[s.LogicalID], s.Resource) {
-			changed := ws.CleanupChanged
-			ws.AddCleanup(s.LogicalID, s.Resource)
-			ws.CleanupChanged = changed
-		}
-	}
-}
-
-// dropSuperseded removes those of cdkd's old resources from the state that no longer await deletion.
-func (ws *State) dropSuperseded() {
-	var waiting []state.Superseded
-	for _, s := range ws.Record.Superseded {
-		for _, old := range ws.Cleanup {
-			if physical.SameID(old.Resource, s.Resource) {
-				waiting = append(waiting, s)
-				break
-			}
-		}
-	}
-	if len(waiting) != len(ws.Record.Superseded) {
-		ws.Record.Superseded = waiting
-		ws.Changed = true
 	}
 }
 

@@ -72,6 +72,8 @@ type State struct {
 	Claimed bool
 	// Receiver is true if the run deletes the stack's signal receiver.
 	Receiver bool
+	// deletesHeld is true if Cleanup has got the credentials that only a destroy deletes.
+	deletesHeld bool
 	// Urgent is true if a failed attempt has changed the working state. The next attempt overwrites its result in the run log, so the state
 	// must be saved first.
 	Urgent bool
@@ -123,7 +125,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 	ws.CrossStack = ws.storedCrossStack()
 	ws.Group = stackgroup.MemberOf(ws.Persisted, ws.Sidecar)
 	ws.Cleanup = ws.Sidecar.Pending(ws.Persisted)
-	ws.adoptSuperseded()
+	ws.adoptSuperseded(false)
 	ws.Record = CopyRecord(ws.Persisted, files.StackRef)
 	return ws, nil
 }
@@ -184,7 +186,6 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 	if err != nil {
 		return done, err
 	}
-	ws.dropSuperseded()
 	ws.pruneRefusedDeletes()
 	for i := range ws.Cleanup {
 		if old := &ws.Cleanup[i]; old.RunID == "" {
@@ -193,6 +194,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 	}
 	announced := ws.announcedCleanup()
 	ws.Sidecar.Cleanup = ws.dropReceiver()
+	ws.storeSuperseded(ws.Sidecar.Cleanup)
 	if ws.Changed {
 		ws.keepGenerations()
 	}
