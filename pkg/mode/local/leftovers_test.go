@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -162,13 +163,14 @@ func TestADeleteThatWasNotShownIsNotSent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rec.Superseded = nil
-	must(states.Save(t.Context(), rec, stateETag))(t)
-
 	sidecar, etag, err := states.LoadSidecar(t.Context(), "S", sandbox.DefaultRegion)
 	if err != nil {
 		t.Fatal(err)
 	}
+	rec.Superseded = nil
+	saved := must(states.SaveWithSidecar(t.Context(), state.Save{Record: rec, StateETag: stateETag, Sidecar: sidecar, SidecarETag: etag, Next: sidecar.Next}))(t)
+	sidecar, etag = saved.Sidecar, saved.SidecarETag
+
 	without := *sidecar
 	without.Cleanup = nil
 	etag = must(states.SaveSidecar(t.Context(), &without, etag))(t)
