@@ -244,6 +244,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"PublisherRole", "s3", with(with(map[string]string{bucket + "/slipway/runs/*": " GetObject"}, read), map[string]string{
 			uploads + "/uploads/*": " GetObjectVersion GetObject",
 			bucket:                 " ListBucket" + encryption, bucket + "/slipway/asset-records/*/record.json": " GetObject PutObject",
+			bucket + "/slipway/registered/*/rollback-journal.json": " PutObject",
 			cdkBucket: " ListBucket" + encryption, cdkBucket + "/*": " GetObject PutObject AbortMultipartUpload", ownBucket: " ListBucket" + encryption, ownBucket + "/*": " GetObject PutObject AbortMultipartUpload",
 		})},
 		{"PublisherRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"},

@@ -178,6 +178,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "s3:GetObject", "*/cdkd-bootstrap/*", "finds Slipway's own asset storage; the recorded control plane uses the CDK's"},
 	{"*", "s3:*", "*:slipway-responses-*", "uses the response bucket of another region as the recording uses the state bucket"},
 	{"*", "s3:*", "*:cdkd-assets-*", "uses Slipway's own asset storage as the recording uses the CDK's"},
+	{"publisher", "s3:PutObject", "*/slipway/registered/*", "pins the registration in Slipway's own asset storage; the recording uses the CDK's"},
 	{"planner", "s3:GetObjectVersion", "*/uploads/*", "reads the rest of an archive of more than 1 MiB; the recording has only small ones"},
 	{"rollout", "s3:GetObjectVersion", "*/uploads/*", "as the planner"},
 	{"publisher", "dynamodb:GetItem", "*", "reads the entry of an asset after the first wave, or in a repeated invocation"},

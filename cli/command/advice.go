@@ -57,7 +57,7 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []diag.Text 
 	ways := []diag.Text{diag.Say("To continue, run the same ", diag.Slipway(string(root.Command)), " again. It skips the completed changes.")}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced+c.Unfinished > 0 }
 	var cancelled []addrs.StackRef
-	whole := false
+	var whole []addrs.StackRef
 	for _, h := range stacks {
 		switch {
 		case h.Command != runlog.CommandDeploy || (!changed(h.Counts) && !changed(h.Nested) && len(h.Unfinished) == 0) || strings.Contains(h.Stack.Name, "~"):
@@ -65,14 +65,14 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []diag.Text 
 		case h.Cancelled():
 			cancelled = append(cancelled, h.Stack)
 		case h.Result == runlog.ResultSucceeded:
-			whole = true
+			whole = append(whole, h.Stack)
 		}
 	}
 	if len(cancelled) > 0 {
 		ways = append(ways, diag.Say("To roll back: ", diag.Slipway("rollback").On(cancelled...)))
 	}
-	if whole {
-		ways = append(ways, diag.Say("To revert a stack that has SUCCEEDED, deploy its previous version."))
+	if len(whole) > 0 {
+		ways = append(ways, diag.Say("To revert what has SUCCEEDED: ", diag.Slipway("revert").On(whole...)))
 	}
 	return ways
 }

@@ -78,7 +78,7 @@ func (c *change) unmatchedValues(values []string, list []plan.StackView) (warnin
 
 	for _, rule := range allowchange.Valid(values) {
 		coversLoss := slices.ContainsFunc(planrisk.Losses(list), func(loss planrisk.StackLoss) bool {
-			_, found := loss.AllowedBy(allowchange.Rules{rule}.For(allowchange.Stateful))
+			_, found := loss.AllowedBy(allowchange.Rules{rule})
 			return found
 		})
 		if !coversLoss && !slices.ContainsFunc(resources, rule.Selects) {

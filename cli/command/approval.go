@@ -99,8 +99,12 @@ func (c *change) showLosses(list []plan.StackView) {
 		return texts.FirstFew(slices.Compact(collections.Map(losses, func(l planrisk.StackLoss) string { return l.Summary })), namedLosses)
 	}
 	losses := planrisk.Unconsented(list)
-	if len(losses) > 0 {
-		c.Streams.Notice("This deploy loses data: %s.", name(losses))
+	ofRevert := func(l planrisk.StackLoss) bool { return planrisk.OfRevert(l.Loss) }
+	if ofData := slices.DeleteFunc(slices.Clone(losses), ofRevert); len(ofData) > 0 {
+		c.Streams.Notice("This deploy loses data: %s.", name(ofData))
+	}
+	if others := slices.DeleteFunc(slices.Clone(losses), func(l planrisk.StackLoss) bool { return !ofRevert(l) }); len(others) > 0 {
+		c.Streams.Notice("This needs your consent: %s.", name(others))
 	}
 	if possible := planrisk.Possible(list); len(possible) > 0 {
 		c.Streams.Notice("This deploy may lose data: %s.", name(possible))

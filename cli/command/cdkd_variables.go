@@ -32,7 +32,7 @@ func applyCdkdVariables(inv *invocation) error {
 	if err := applyCdkdRole(inv); err != nil {
 		return err
 	}
-	if !slices.Contains([]string{"deploy", "watch", "plan", "destroy", "rollback"}, commandName(inv.cmd)) {
+	if !slices.Contains([]string{"deploy", "watch", "plan", "destroy", "revert", "rollback"}, commandName(inv.cmd)) {
 		return nil
 	}
 

@@ -30,6 +30,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 	"github.com/slipway-cdk/slipway/pkg/report/rehearsal"
+	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -131,6 +132,8 @@ type change struct {
 	checkSavedPlan func([]plan.StackView) error
 	// consented has the losses that a saved plan has shown.
 	consented []plan.Consent
+	// versioned has the records of all stacks, if the change is a revert.
+	versioned []stackview.Versioned
 	// watch is nil unless the change is a deploy of the watch command.
 	watch *watchloop.Loop
 }
@@ -143,6 +146,9 @@ func (c *change) words() (going, done, question string) {
 		return "Destroying", "destroyed", "Destroy this?"
 	case runlog.CommandRollback:
 		return "Rolling back", "rolled back", "Roll back these changes?"
+	}
+	if c.options.Revert != nil {
+		return "Reverting", "reverted", "Revert these changes?"
 	}
 	return "Deploying", "deployed", "Deploy these changes?"
 }
@@ -189,7 +195,7 @@ func (c *change) execute(ctx context.Context) error {
 	sub.Hotswap = c.flags.keepsStateful == "--hotswap"
 	sub.Message = c.flags.Message
 	found := make(chan gitRevision, 1)
-	if c.command == runlog.CommandDeploy && !c.flags.DryRun {
+	if c.command == runlog.CommandDeploy && !c.flags.DryRun && c.options.Revert == nil {
 		go func() { found <- gitHead(ctx) }() // This can be slow, because git compares every tracked file.
 	} else {
 		found <- gitRevision{}
@@ -213,6 +219,10 @@ func (c *change) execute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(p.warnings, func(d diag.Diagnostic) bool { return d.Code == codes.NothingToRollBack }) {
+		return nothingToRollBack(c.Streams, c.cmd.Flags().Args(), len(c.stacks), c.flags.JSON)
+	}
+	c.noticeUnselected(p.views)
 	shown := c.toShow(p.views)
 	if c.reports.Plans != nil {
 		c.reports.Plans = shown
@@ -328,7 +338,10 @@ func (c *change) approve(ctx context.Context, p planned) error {
 			Next:     "Review the plan above, then repeat the command with --yes.",
 		}
 		if refusal := planrisk.Refusal(planrisk.Unconsented(p.views)); refusal != nil {
-			d = d.WithNext(d.Next, " That alone does not allow its loss of data. ", refusal[0].NextText())
+			further := map[string]string{
+				codes.DataLoss: "its loss of data", codes.RevertHeld: "the change of a reverted stack", codes.RevertInexact: "a revert that is not exact",
+			}
+			d = d.WithNext(d.Next, " That alone does not allow ", further[refusal[0].Code], ". ", refusal[0].NextText())
 		}
 		if !c.flags.JSON {
 			return diag.Diagnostics{d}
@@ -420,7 +433,7 @@ func (c *change) showPlanWarnings(h runlog.Header, plans []plan.StackView) diag.
 	// The moves count as unseen, because a failed deploy has to say that they stay.
 	c.planWarnings = slices.DeleteFunc(slices.Clone(all), func(d diag.Diagnostic) bool { return d.Code == codes.ResourcesMoved && c.shown.Has(d) })
 	found := withValues(all, c.stacks, c.parameters, c.selector.Home)
-	c.Streams.WarningsBeside(c.shown, found)
+	c.Streams.WarningsBeside(c.shown, slices.DeleteFunc(slices.Clone(found), func(d diag.Diagnostic) bool { return d.Code == codes.NothingToRollBack }))
 	return found
 }
 

@@ -25,7 +25,7 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates)+len(old.Responses) > 0 {
+	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates)+len(old.Responses)+len(old.Versions) > 0 {
 		if err := confirm(ctx, b.Streams, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
 			return err
 		}
@@ -44,7 +44,7 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 	if f.JSON {
 		return views.WriteJSON(b.Streams.Out, views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Old: &old.Found})
 	}
-	for _, name := range slices.Concat(old.Runs, old.Templates, old.Responses) {
+	for _, name := range slices.Concat(old.Runs, old.Templates, old.Responses, old.Versions) {
 		b.Streams.Text("%s", name)
 	}
 	b.Streams.Text("%s: %s.", done, views.OldRuns(old.Found))

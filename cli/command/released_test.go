@@ -194,7 +194,7 @@ var documents = map[string]struct {
 	shape    any
 	commands []string
 }{
-	"result":    {views.ResultDocument{}, []string{"deploy", "watch", "destroy", "rollback", "bootstrap", "runs watch"}},
+	"result":    {views.ResultDocument{}, []string{"deploy", "watch", "destroy", "revert", "rollback", "bootstrap", "runs watch"}},
 	"started":   {views.StartedDocument{}, nil}, // a command prints this document if it is run with --detach
 	"failure":   {views.FailureDocument{}, nil},
 	"event":     {runlog.Event{}, nil}, // one line of the file that --json-into writes
@@ -216,6 +216,7 @@ var documents = map[string]struct {
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
 	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "migrate", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
 	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},
+	"kept":      {[]views.StackVersions{}, nil}, // printed by revert --list
 	"pruned":    {views.TaskDocument[tasks.PruneReport]{}, []string{"events prune"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},
 	"resource":  {views.SandboxEntry{}, []string{"sandbox show"}},

@@ -22,8 +22,8 @@ import (
 // reportPlans lists the commands that can write a CI report about a plan. reportRuns lists the commands that can write a CI report about a
 // run.
 var (
-	reportPlans = []string{"plan", "diff", "deploy", "watch", "destroy", "rollback"}
-	reportRuns  = []string{"deploy", "watch", "destroy", "rollback", "runs watch"}
+	reportPlans = []string{"plan", "diff", "deploy", "watch", "destroy", "revert", "rollback"}
+	reportRuns  = []string{"deploy", "watch", "destroy", "revert", "rollback", "runs watch"}
 )
 
 // reports describe a command's result for a CI pipeline. They are written when the command ends, even if it fails.

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -27,7 +28,7 @@ func newRollback(inv *invocation) *cobra.Command {
 		Short: "Roll back failed or interrupted deploys",
 		Long: `Rollback reverts the changes of failed or interrupted deploys, newest first. It deletes created resources, restores
 updated ones, and switches back to the original resource after a replacement. It can't restore a deleted resource, and
-reports that. To revert a deploy that succeeded, deploy the previous version instead.
+reports that. To revert a deploy that has succeeded, use "slipway revert".
 
 STACK can also be a Stage ("Dev") or a glob ("Dev/*"). The command then rolls back those of the stacks that have
 changes to revert, each before the stacks that it depends on. Without an app, a glob matches the names of deployed
@@ -126,5 +127,6 @@ func nothingToRollBack(streams *views.Streams, names []string, selected int, asJ
 		deploy = "the last deploy of each stack"
 	}
 	streams.Text("There is nothing to roll back in %s: %s succeeded or was rolled back.", strings.Join(names, ", "), deploy)
+	streams.Notice("To revert a deploy that has succeeded, run %s.", diag.Slipway("revert", names...))
 	return nil
 }

@@ -16,15 +16,7 @@ func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d 
 	switch {
 	case d.Reply != "":
 	case r.Approval == nil:
-		if err := b.rollouts().observe(ctx, r); err != nil {
-			return err
-		}
-		if pending := eventlog.PendingOf(r.Summary); pending != nil {
-			return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+pending.ID()+" waits for approval",
-				"Run ", diag.Slipway("runs "+d.Result, pending.ID()), ".")
-		}
-		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Heading(),
-			diag.Slipway("runs watch", r.ID).Flags("--until-approval"), " returns when it does.")
+		return notAtApproval(ctx, b, r, d.Result)
 	default:
 		d.Reply = r.Approval.Reply
 	}
@@ -40,6 +32,32 @@ func decideRollout(ctx context.Context, b *backend, r *views.RolloutDocument, d 
 		return err
 	}
 	return b.rollouts().leaveRollout(ctx, r, "is "+strings.TrimSuffix(d.Result, "e")+"ed", d.Reply)
+}
+
+// showRolloutPlans prints what a decision on a rollout would be about, and decides nothing.
+func showRolloutPlans(ctx context.Context, b *backend, r *views.RolloutDocument) error {
+	if r.Approval == nil {
+		return notAtApproval(ctx, b, r, spec.Approve)
+	}
+	if err := b.rollouts().reviewPlans(ctx, r, false); err != nil || !b.json {
+		return err
+	}
+
+	r.Simulated = b.Streams.Simulated
+	return b.Streams.RolloutJSON(r)
+}
+
+// notAtApproval returns the error for a decision on a rollout that has no open request.
+func notAtApproval(ctx context.Context, b *backend, r *views.RolloutDocument, verdict string) error {
+	if err := b.rollouts().observe(ctx, r); err != nil {
+		return err
+	}
+	if pending := eventlog.PendingOf(r.Summary); pending != nil {
+		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+pending.ID()+" waits for approval",
+			"Run ", diag.Slipway("runs "+verdict, pending.ID()), ".")
+	}
+	return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Heading(),
+		diag.Slipway("runs watch", r.ID).Flags("--until-approval"), " returns when it does.")
 }
 
 // reviewPlans prints the plans that are awaiting approval. If asks is true, it then prompts for confirmation, but only if there is

@@ -88,6 +88,9 @@ func runRunsReview(ctx context.Context, inv *invocation, f *reviewFlags, args []
 	if err != nil {
 		return err
 	}
+	if s.rollout != nil && f.DryRun {
+		return showRolloutPlans(ctx, b, s.rollout)
+	}
 	if s.rollout != nil {
 		f.forRollout.Comment = f.decision.Comment
 		return decideRollout(ctx, b, s.rollout, f.forRollout, f.Yes)

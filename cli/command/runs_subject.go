@@ -28,7 +28,7 @@ const subjectHelp = `ROLLOUT is a rollout's ID, or its last digits, as "slipway 
 // These flags apply only to a rollout, or only to a run.
 var (
 	rolloutOnlyFlags = []string{"allow-stale", "reply", "until-approval"}
-	runOnlyFlags     = []string{"dry-run", "junit", "trace"}
+	runOnlyFlags     = []string{"junit", "trace"}
 )
 
 // findSubject resolves the argument of a command that takes a run or a rollout. latest says what that word means to the command. A flag
@@ -45,7 +45,7 @@ func (b *backend) findSubject(ctx context.Context, word string, latest latestFin
 		s.rollout, err = b.rollouts().load(ctx, digits)
 	case texts.IsDigits(digits):
 		s, err = b.subjectOfDigits(ctx, digits)
-	case rolloutFlag != "":
+	case rolloutFlag != "" && rolloutFlag != "until-approval": // That flag only prefers a rollout.
 		err = usage(fmt.Sprintf("--%s is for a rollout, and %s is not the ID of one", rolloutFlag, word), diag.Slipway("rollout list"), " shows the IDs.")
 	default:
 		s.run = word

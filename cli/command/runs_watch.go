@@ -10,7 +10,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -58,7 +61,7 @@ that rollout.`,
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.ObjectVersion, "object-version", "", "follow the upload to an inbox that has this S3 version `ID`, in place of a RUN")
-		fs.BoolVar(&f.UntilApproval, "until-approval", false, "for a rollout: return when the rollout waits for an approval")
+		fs.BoolVar(&f.UntilApproval, "until-approval", false, "return when the run or the rollout waits for an approval")
 	})
 	jsonFlag(cmd, new(bool), "print one JSON document when the run has ended")
 	return cmd
@@ -92,8 +95,17 @@ func runRunsWatch(ctx context.Context, inv *invocation, f *runsWatchFlags, args 
 	if err != nil {
 		return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
 	}
-	if pending := standing.PendingOf(timeline.WaitingRun(h, family)); pending != nil {
+	pending := standing.PendingOf(timeline.WaitingRun(h, family))
+	if pending == nil && f.UntilApproval {
+		if pending, err = awaitApprovalOf(ctx, b, h); err != nil {
+			return err
+		}
+	}
+	if pending != nil {
 		inv.Streams.Diagnostics(freezeOfApproval(ctx, b.plane, pending.Run))
+	}
+	if pending != nil && f.UntilApproval {
+		return reportPending(b, h, pending)
 	}
 
 	pr := newProgress(b, "Run "+h.RunID, views.Expectation{})
@@ -120,4 +132,41 @@ func runRunsWatch(ctx context.Context, inv *invocation, f *runsWatchFlags, args 
 		return err
 	}
 	return pr.report(ctx, root, outcomes, inv.json, nil)
+}
+
+// awaitApprovalOf returns the approval that a run comes to wait for, or nil once it has ended. Only a control plane demands one.
+func awaitApprovalOf(ctx context.Context, b *backend, h runlog.Header) (*standing.Pending, error) {
+	for b.plane.Capabilities().Queries != nil && h.Status != runlog.StatusClosed {
+		if err := b.Clock.Sleep(ctx, pollInterval(b.plane)); err != nil {
+			return nil, err
+		}
+
+		now, err := b.plane.Log().Header(ctx, h.RunID)
+		if err != nil {
+			return nil, fmt.Errorf("reading the header of run %s: %w", h.RunID, err)
+		}
+		family, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Root: h.RunID})
+		if err != nil {
+			return nil, fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
+		}
+
+		h = now
+		if pending := standing.PendingOf(timeline.WaitingRun(h, family)); pending != nil {
+			return pending, nil
+		}
+	}
+	return nil, nil
+}
+
+// reportPending ends `runs watch --until-approval` for a run that waits.
+func reportPending(b *backend, h runlog.Header, pending *standing.Pending) error {
+	if b.json {
+		doc := views.NewStartedDocument(h.RunID, h.Command, collections.Map(audit.Stacks(h.Audit), func(s addrs.StackRef) string { return s.Name }))
+		doc.Runs[0].NeedsApproval = true
+		return views.WriteJSON(b.Streams.Out, doc)
+	}
+
+	b.Streams.Text("Run %s: NEEDS APPROVAL.", h.RunID)
+	b.Streams.Notice("An approver can run %s.", diag.Slipway("runs approve", pending.Run))
+	return nil
 }

@@ -50,7 +50,7 @@ func connectToSandbox(ctx context.Context, inv *invocation) (*backend, error) {
 // The output of these commands in the sandbox could be mistaken for a result in AWS. That of listings is data, which scripts read.
 var (
 	resultCommands = []string{
-		"diff", "plan", "deploy", "watch", "destroy", "rollback", "publish-assets", "drift", "import", "orphan", "refactor", "scrub", "diagnose", "gc",
+		"diff", "plan", "deploy", "watch", "destroy", "revert", "rollback", "publish-assets", "drift", "import", "orphan", "refactor", "scrub", "diagnose", "gc",
 		"runs show", "runs watch", "runs approve", "state mv", "state rm", "state push", "state restore", "rollout run", "rollout retry", "rollout revert",
 	}
 	listingCommands = []string{"outputs", "events", "runs list", "state list", "state show", "rollout list"}

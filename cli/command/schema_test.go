@@ -146,6 +146,8 @@ func documentOf(args []string, code int, stdout []byte) (name string, err error)
 		names = append(names, "failure", "result")
 	} else if slices.Contains(args, "--detach") {
 		names = append(names, "started")
+	} else if slices.Contains(args, "--list") {
+		names = append(names, "kept")
 	}
 	for _, name := range names {
 		misfit := shapes.CheckPrinted(name, stdout)
@@ -169,6 +171,7 @@ var tour = []struct{ document, line string }{
 	{"resources", "sandbox list"}, {"resource", "sandbox show AWS::Logs::LogGroup taken"}, {"unused", "gc"},
 	{"result", "deploy --yes --no-rollback --disable-validation --parameters Name=taken"}, {"diagnosis", "diagnose"},
 	{"runs", "runs list"}, {"run", "runs show line"}, {"events", "events line"}, {"result", "rollback line --yes"},
+	{"kept", "revert line --list"},
 	{"edits", "state mv line Behind Later --dry-run"}, {"versions", "state versions line"}, {"pruned", "events prune line --all --yes"},
 	{"flow", "rollout validate app/flow.json"}, {"program", "rollout assemble"},
 	{"rollout", "rollout run app/flow.json --until-approval"}, {"rollouts", "rollout list"}, {"rollout", "runs reject latest"},

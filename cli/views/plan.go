@@ -109,6 +109,7 @@ func (p planPrinter) stack(s planview.Stack) {
 		where = Clean(v.Account) + ", " + where
 	}
 	p.line(p.bold("Stack "+p.title(v)) + p.dim(" ("+where+")"))
+	p.revert(v)
 	if why := planrisk.Undecided(v); why != "" {
 		p.line("  not compared: " + Clean(why))
 		p.line("")

@@ -75,11 +75,16 @@ func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	return len(r.Pruned) > 0
 }
 
-// OldRuns returns the number and total size of the old runs, uploaded templates and late responses that `slipway gc` can delete.
+// OldRuns returns the number and total size of the old runs, uploaded templates, late responses and versions that `slipway gc` can delete.
 func OldRuns(f retention.Found) string {
+	kinds := []string{texts.Plural(len(f.Runs), "run"), texts.Plural(len(f.Templates), "uploaded template")}
 	if len(f.Responses) > 0 {
-		return fmt.Sprintf("%s, %s and %s, %s", texts.Plural(len(f.Runs), "run"), texts.Plural(len(f.Templates), "uploaded template"),
-			texts.Plural(len(f.Responses), "custom resource response"), size(f.Bytes))
+		kinds = append(kinds, texts.Plural(len(f.Responses), "custom resource response"))
 	}
-	return fmt.Sprintf("%s and %s, %s", texts.Plural(len(f.Runs), "run"), texts.Plural(len(f.Templates), "uploaded template"), size(f.Bytes))
+	if len(f.Versions) > 0 {
+		kinds = append(kinds, texts.Plural(len(f.Versions), "version file"))
+	}
+
+	last := len(kinds) - 1
+	return strings.Join(kinds[:last], ", ") + " and " + kinds[last] + ", " + size(f.Bytes)
 }

@@ -206,6 +206,16 @@ def fail_and_roll_back(plane: Plane, queue: str) -> None:
     check("the app's queue is unchanged.", visibility_of(queue), 90)
 
 
+def revert(queue: str, stack: str) -> None:
+    title("The upload turns out to be faulty, and the developer reverts it without the app")
+    DEVELOPER.slipway("revert", stack, "--yes")
+    check("the queue's visibility timeout is 60 seconds again.", visibility_of(queue), 60)
+
+    title("The revert holds the stack, so the next deploy can't bring the fault back without consent")
+    DEVELOPER.slipway("deploy", "OrdersService", "-c", "visibility=90", "--yes", exit_code=1)
+    check("the queue's visibility timeout is still 60 seconds.", visibility_of(queue), 60)
+
+
 def queues() -> set[str]:
     return set(ADMIN.client("sqs").list_queues()["QueueUrls"])
 
@@ -218,6 +228,7 @@ def summarize(installed: bool) -> None:
         "Step Functions ran that deploy in waves of Lambda functions, and DynamoDB recorded its events.",
         "A pipeline's one upload to S3 deployed development, and then production once the right person had approved that.",
         "A deploy failed and was rolled back, and its execution named the cause.",
+        "One command reverted a deploy, and the next deploy could not bring it back by accident.",
     ]
     if installed:
         shown.insert(0, "An administrator installed the control plane with one command, and without CloudFormation.")
@@ -277,6 +288,7 @@ def main() -> None:
     read_logs()
     roll_out(upload_with_flow(plane, regions), queue)
     fail_and_roll_back(plane, queue)
+    revert(queue, f"{arguments.account}/{arguments.region}/OrdersService")
     summarize(installed=bool(arguments.assembly))
     if arguments.keep:
         invite(workspace)

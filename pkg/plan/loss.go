@@ -8,7 +8,7 @@ import (
 // LossKind says how a deploy loses data.
 type LossKind string
 
-// These are the kinds of a Loss. Only LossCopy and LossNewStack concern a whole stack.
+// These are the kinds of a Loss. The last four concern a whole stack.
 const (
 	// LossDeleted is a resource that is deleted with its data or its address, or whose delete empties a bucket or a repository.
 	LossDeleted LossKind = "deleted"
@@ -28,6 +28,10 @@ const (
 	LossCopy LossKind = "copy"
 	// LossNewStack is a new, empty stack that seems to take the place of a deployed one.
 	LossNewStack LossKind = "newStack"
+	// LossHeld is a change of a stack that a person has reverted. Its PhysicalID is the ID of that revert.
+	LossHeld LossKind = "held"
+	// LossInexact is a way in which a revert does not restore its version, or discards somebody's change. Its PhysicalID is the version's ID.
+	LossInexact LossKind = "inexact"
 )
 
 // Loss is a change that deletes or abandons data, and therefore needs consent. Package planrisk decides which changes are losses.

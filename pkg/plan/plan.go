@@ -132,6 +132,16 @@ type Irreversible struct {
 	Emptied bool `json:"emptied,omitempty"`
 }
 
+// Revert describes the version that a stack returns to.
+type Revert struct {
+	Version string `json:"version"`
+	// Commit and Subject are what the requester of that version has reported.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	// Undoes is the ID of the deploy that is reverted. It is empty if the caller has named the version.
+	Undoes string `json:"reverted,omitempty"`
+}
+
 // StackView is the redacted plan of one stack, as shown to users.
 type StackView struct {
 	Stack   string              `json:"stack"`
@@ -167,6 +177,8 @@ type StackView struct {
 	// Losses are the changes of a deploy that need consent. It is nil if no change reaches the level "stateful", and in the plans of
 	// release 0.11.0 and earlier.
 	Losses []Loss `json:"losses,omitzero"`
+	// Revert is set for an outermost stack that `slipway revert` returns to an earlier version.
+	Revert *Revert `json:"revert,omitempty"`
 	// RevertsDrift is true if the deploy reverts drift in the stack, even if the stack can't be compared.
 	RevertsDrift bool `json:"revertsDrift,omitempty"`
 	// Outline describes how the changes would be applied. It is set only if the caller requested it.

@@ -112,7 +112,8 @@ func (r *Resource) MarshalJSON() ([]byte, error) {
 
 func (r *Resource) plain() resourceJSON {
 	properties := r.ResolvedProperties()
-	id, source := r.PhysicalID, ""
+	id := r.PhysicalID
+	source := ""
 	if !r.StoresWholeID {
 		id, source = splitID(r.ResourceType, id, properties)
 	}

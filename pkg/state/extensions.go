@@ -94,6 +94,8 @@ type SidecarExtensions struct {
 	RefusedDeletes Field[[]RefusedDelete] `key:"refusedDeletes"`
 	// ConsentedDeletes lists the deletes that a deploy had consent for, and has postponed or failed to do.
 	ConsentedDeletes Field[[]ConsentedDelete] `key:"consentedDeletes"`
+	// HeldBy is the ID of a person's revert. The next deploy that changes the stack needs consent.
+	HeldBy Field[string] `key:"heldBy"`
 	// Unstable lists the physical IDs of the services and distributions that a run has changed, and that no run has seen stable since.
 	Unstable Field[[]string] `key:"unstable"`
 	// ReportedOrphans lists the orphans of which a successful deploy has warned. Later plans don't warn of them again.

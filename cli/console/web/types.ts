@@ -457,6 +457,19 @@ export interface StackDetails {
   exports?: Value[];
   imports?: Import[];
   notes?: string[];
+  record?: { heldBy?: string; versions?: Version[] };
+}
+
+/** One version of a stack. It is unavailable without `content`. */
+export interface Version {
+  file: string;
+  run: string;
+  version?: string;
+  time: string;
+  commit?: string;
+  subject?: string;
+  content?: string;
+  revert?: { version: string };
 }
 
 export interface StackPage extends Digested {

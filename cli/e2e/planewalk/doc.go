@@ -5,6 +5,7 @@
 // Each version writes its own values into the resources, so the cloud shows which version runs.
 //
 //   - walk_test.go has the steps, and judge_test.go the rules that must hold after each of them.
+//   - revert_test.go has the step and the rule of `slipway revert`.
 //   - views_test.go reads the board, and takes the actions that views offer.
 //   - app_test.go has the app, cloud_test.go its resources and alarms, and plane_test.go the control plane.
 package planewalk

@@ -28,6 +28,7 @@ const (
 	isAccepted  rule = "an action that a view offers is accepted"
 	leadsOnward rule = "an offered approval or retry is not in vain"
 	canRecover  rule = "a healthy deploy succeeds"
+	staysBack   rule = "no deploy changes a reverted stack without consent"
 )
 
 // broken fails the walk. It goes on, because a later step may break another rule.
@@ -156,7 +157,11 @@ func (w *walk) readRuns() {
 		outcome := w.outcomeOf(h)
 		w.seen[outcome]++
 		w.note("  %s in %s: %s", h.Stack.Name, h.Stack.Region, outcome)
+		w.judgeHold(h, outcome)
+
 		switch outcome {
+		case versionRestored:
+			w.deployed[h.Stack] = h.Provenance.Commit
 		case deploySucceeded, deployUnchanged, revertSucceeded:
 			w.deployed[h.Stack] = w.header(h.Root).Audit.Commit
 		case cleanedUp, nothingDone, rolledBack:
@@ -170,7 +175,8 @@ func (w *walk) readRuns() {
 const (
 	deploySucceeded = "a deploy succeeds"
 	deployUnchanged = "a deploy has no changes"
-	revertSucceeded = "a revert succeeds"
+	revertSucceeded = "a rollout's revert succeeds"
+	versionRestored = "slipway revert succeeds"
 	cleanedUp       = "a deferred cleanup succeeds"
 	nothingDone     = "a run fails before its first operation"
 	rolledBack      = "a deploy is rolled back"
@@ -194,6 +200,8 @@ func (w *walk) outcomeOf(h runlog.Header) string {
 		return fmt.Sprintf("a %s ends as %s", h.Command, h.Result)
 	case succeeded && request.Cleanup:
 		return cleanedUp
+	case succeeded && h.Provenance.Reversal != nil:
+		return versionRestored
 	case succeeded && w.header(h.Root).Audit.Revert != nil:
 		return revertSucceeded
 	case succeeded && h.Waves == 0:

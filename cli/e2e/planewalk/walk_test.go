@@ -91,7 +91,7 @@ func checkCoverage(t *testing.T, seen map[string]int, walks int) {
 	}
 
 	for _, event := range []string{
-		deploySucceeded, deployUnchanged, revertSucceeded, cleanedUp, rolledBack, notRolledBack, uploadRollsOut,
+		deploySucceeded, deployUnchanged, revertSucceeded, versionRestored, cleanedUp, rolledBack, notRolledBack, uploadRollsOut,
 		"page of a run: approve", "page of a rollout: approve", "board: runs approve", "terminal: rollout retry",
 	} {
 		if seen[event] == 0 {
@@ -120,6 +120,8 @@ type walk struct {
 	deployed    map[addrs.StackRef]string
 	runsRead    int
 	brokenRules map[rule]bool
+	// held has the stacks that `slipway revert` has changed, until a deploy of the app succeeds there.
+	held map[addrs.StackRef]bool
 	// seen counts the cases that the walk has met.
 	seen map[string]int
 	log  []string
@@ -130,7 +132,7 @@ func newWalk(t *testing.T, seed uint64) *walk {
 	w := &walk{
 		cloud: newCloud(), rng: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir(), browsers: map[person]*browser{},
 		commits: map[string]*version{}, versions: map[string]*version{},
-		deployed: map[addrs.StackRef]string{}, brokenRules: map[rule]bool{}, seen: map[string]int{},
+		deployed: map[addrs.StackRef]string{}, held: map[addrs.StackRef]bool{}, brokenRules: map[rule]bool{}, seen: map[string]int{},
 	}
 	w.controlPlane = newControlPlane(t, w.cloud)
 	t.Cleanup(func() {
@@ -172,6 +174,9 @@ func (w *walk) step() {
 	add(2, w.uploadStacks)
 	add(1, w.freeze)
 	add(1, w.wait)
+	if len(w.commits) > 1 {
+		add(6, w.revertStacks)
+	}
 	if len(w.freezes) > 0 {
 		add(4, w.thaw)
 	}
@@ -252,7 +257,7 @@ func (w *walk) finish() {
 
 	v := w.commit()
 	for _, e := range environments {
-		w.change(v, e, append([]string{"deploy"}, w.selectors(e, stacks)...)...)
+		w.change(v, e, slices.Concat([]string{"deploy"}, w.selectors(e, stacks), w.consentIn(e))...)
 	}
 	w.settle()
 	for _, e := range environments {
@@ -416,6 +421,9 @@ func (w *walk) deploy() {
 	args := append([]string{"deploy"}, w.selectors(e, stacks)...)
 	if w.chance(25) {
 		args = []string{"deploy", w.app.selector(e, choose(w, stacks)), "--exclusively"}
+	}
+	if w.chance(50) {
+		args = append(args, w.consentIn(e)...)
 	}
 	if w.chance(35) {
 		args = append(args, "--no-rollback")

@@ -96,7 +96,10 @@ var tools = map[string]tool{
 func TestNeitherToolSeesChangesAfterTheOthersDeploy(t *testing.T) {
 	for _, app := range []string{"messaging", "function", "storage", "references", "exports", "nested"} {
 		for _, pair := range [][2]string{{"slipway", "cdkd"}, {"cdkd", "slipway"}} {
-			t.Run(app+"-by-"+pair[0], func(t *testing.T) { newCdkdWorld(t).runLifecycle(app, tools[pair[0]], tools[pair[1]]) })
+			t.Run(app+"-by-"+pair[0], func(t *testing.T) {
+				t.Parallel()
+				newCdkdWorld(t).runLifecycle(app, tools[pair[0]], tools[pair[1]])
+			})
 		}
 	}
 }
@@ -144,7 +147,12 @@ func (w *world) runLifecycle(app string, actor, other tool) {
 	step("rollback App")
 
 	w.parameter("/knob", "high")
-	step("drift App --accept")
+	if app == "storage" && !actor.isSlipway {
+		w.run(2, actor.command(w, "drift App --accept --yes")) // cdkd can't read its own rule and log group from the emulator.
+		w.expect(other.diff(w))
+	} else {
+		step("drift App --accept")
+	}
 	w.expect([]string{fmt.Sprint(w.loadState("App").Resources["Knob"].ObservedProperties["Value"])}, "high")
 
 	subject := w.loadState("App").Resources["Subject"].PhysicalID

@@ -25,7 +25,10 @@ var commonTypes = strings.Fields(`ApiGateway::Account ApiGateway::Deployment Api
 	S3::BucketPolicy SecretsManager::Secret SNS::Subscription SNS::Topic SNS::TopicPolicy SQS::Queue SQS::QueuePolicy SSM::Parameter
 	StepFunctions::StateMachine`)
 
-// isDeployable reports whether an assembly has at least three resources, only commonTypes, and needs no assets or parameters.
+// beyondEmulator has the texts by which a template needs an asset, or a feature that the emulator lacks.
+var beyondEmulator = []string{"-assets-", "DataProtectionPolicy"}
+
+// isDeployable reports whether an assembly has at least two resources, only commonTypes, and needs no assets or parameters.
 func isDeployable(dir string) bool {
 	resources := 0
 	for _, file := range must(filepath.Glob(filepath.Join(dir, "*.template.json"))) {
@@ -34,7 +37,8 @@ func isDeployable(dir string) bool {
 			Resources  map[string]struct{ Type string }
 		}
 		body := must(os.ReadFile(file))
-		if json.Unmarshal(body, &template) != nil || len(template.Parameters) > 1 || strings.Contains(string(body), "-assets-") {
+		needsMore := slices.ContainsFunc(beyondEmulator, func(text string) bool { return strings.Contains(string(body), text) })
+		if json.Unmarshal(body, &template) != nil || len(template.Parameters) > 1 || needsMore {
 			return false
 		}
 
@@ -45,7 +49,7 @@ func isDeployable(dir string) bool {
 		}
 		resources += len(template.Resources)
 	}
-	return resources >= 3
+	return resources >= 2
 }
 
 func TestEachToolTakesOverRealApps(t *testing.T) {

@@ -17,12 +17,12 @@ import (
 // The releases' data does not have every key, so the keys are also listed here. A new field adds its key, and no key may leave.
 const (
 	requestKeys = `accepted after again app assets audit caller cleanup command consented created createdAt createdBefore deferCleanup firstStack forecast
-		from holder hotswap images inboxKey keptKeys links moves newerCdk notBefore of ofRollout options planRun
+		from holder hotswap images inboxKey keptKeys links moves newerCdk notBefore notes of ofRollout options planRun
 		provenance readOnly region reverts roleAsked root runId
 		salt showPlan shownIn skipped slots stacks uncompared unreviewed upload version waits watch width writers`
 	stackKeys = `account accountPrefix approval assetNames assetUses assets cdkStorage constructs defaults dependsOn displaces displayName
 		expectedState inherits label moved name nested noEcho notificationArns parameters part passed redirected region restore
-		revertDenied role stage tags templateKey terminationProtection unchanged warnings`
+		return revertDenied role stage tags templateKey terminationProtection unchanged warnings`
 )
 
 // encoding/json silently drops a key that two embedded structs have, and hides one that the outer struct has too.

@@ -25,7 +25,7 @@ var authors = []author{
 	// The caller.
 	{[]string{"Submitted", "StackSubmitted"}, []string{
 		"cli/command/migrate_check_access.go", "pkg/controlplane/schedule", "pkg/engine/commands/migration/check_stacks.go", "pkg/engine/submit",
-		"pkg/mode/inprocess", "pkg/rollout/durable",
+		"pkg/engine/revert", "pkg/mode/inprocess", "pkg/rollout/durable",
 	}},
 	// The parent of a nested stack.
 	{[]string{"StackSubmitted"}, []string{

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
+	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
@@ -389,7 +390,10 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	roles := map[string]*acting.Role{}
 	desk := submit.Desk{
 		Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID,
-		Accounts: submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage, ListAssetUses: true,
+		Accounts: submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage,
+	}
+	if sub.Options.Revert != nil { // The rules judge the options that apply.
+		sub.Options = option.ForRevert(sub.Options)
 	}
 	group, err := a.impliedPreview(ctx, sub, collections.Map(stacks, desk.Place))
 	if err != nil {
@@ -423,6 +427,9 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	req, err := desk.Prepare(ctx, asm, stacks, sub)
 	if err != nil {
 		return req, err
+	}
+	if req.Options.Revert != nil {
+		a.admitRevert(&req, approvals)
 	}
 	req.From = a.ref.Key
 	req.Audit = a.audit

@@ -78,7 +78,7 @@ func (a Approval) ttl() time.Duration {
 func (p Policy) Approvals(a Ask) (needed []*Approval) {
 	deciding := slices.Index(p.Explain(a), "")
 	a.Role = ""
-	a.Options = request.Options{Group: stackgroup.Spec{Preview: a.Options.Group.Preview}}
+	a.Options = request.Options{Group: stackgroup.Spec{Preview: a.Options.Group.Preview}, Revert: a.Options.Revert}
 	for i, reason := range p.Explain(a)[:deciding+1] {
 		if reason == "" && p.Rules[i].Approval != nil {
 			needed = append(needed, p.Rules[i].Approval)

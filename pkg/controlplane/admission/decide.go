@@ -257,7 +257,7 @@ func (r Rule) Lists(command runlog.Command) bool {
 func (r Rule) allowsCommand(a Ask) bool {
 	// A rule that allows a command (a.Of) also allows planning and cancelling it. For all other commands, a.Of is ignored.
 	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel
-	return r.Lists(a.Command) || (about && r.Lists(a.Of))
+	return r.Lists(a.Command) || (about && r.Lists(a.Of)) || (a.reverts() && r.Lists(CommandRevert))
 }
 
 func (r Rule) allowsAccount(a Ask) bool {
@@ -284,6 +284,8 @@ func matches(patterns []string, s string) bool {
 
 func describeCommand(a Ask) string {
 	switch {
+	case a.reverts() && a.Command != runlog.CommandCancel:
+		return "revert or deploy"
 	case a.Of != "" && a.Command == runlog.CommandPlan:
 		return string(runlog.CommandPlan) + " (of " + string(a.Of) + ")"
 	case a.Of != "":

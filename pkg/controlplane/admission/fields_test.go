@@ -48,6 +48,7 @@ var harmlessFields = map[string]string{
 		tasks.VersionsInput: stack
 		tasks.RestoreInput: stack
 		tasks.Move: from to account region`,
+	"it only chooses among the versions that the control plane has kept for stacks that a rule allows": `request.Revert: to`,
 	"a rule must allow a preview, its life and the destroy of each pruned stack, and the rest only selects or refuses": `stackgroup.Spec: name preview seconds prune pruneLater change ifExpired
 		stackview.Query: group`,
 	"the rules of the run that it names decide": `admission.Submission: run decision

@@ -37,7 +37,7 @@ func (p Policy) judgedAs(a Ask) Ask {
 // to them. Only the plan shows which moves are due, so the engine enforces the decisions. A preview needs none, because it moves resources
 // only among its own stacks.
 func (a *uploadAdmission) admitMoves(req *request.Request) {
-	if !req.Moves.MayBeDue() || req.Options.Group.Preview {
+	if !req.Moves.MayBeDue() || req.Options.Group.Preview || req.Options.Revert != nil {
 		return
 	}
 	req.Moves.Rights = map[string]request.MoveRights{}
@@ -83,6 +83,9 @@ func (p Policy) approvalsFor(req request.Request, ask Ask, plans []plan.StackVie
 	moving := slices.ContainsFunc(plans, func(v plan.StackView) bool { return slices.ContainsFunc(v.Changes, plancheck.Moves) })
 	if !moving || req.Options.Group.Preview {
 		return dueFor(own, plans)
+	}
+	if req.Options.Revert != nil {
+		return own
 	}
 	if !slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.StackRef == ask.Stack }) {
 		own = nil

@@ -136,6 +136,7 @@ func (r Role) account() string {
 // knownCommands returns the commands that are valid in a policy.
 func knownCommands() []string {
 	known := []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
+	known = append(known, string(CommandRevert))
 	for _, c := range commands.Names() {
 		known = append(known, string(c))
 	}

@@ -56,10 +56,10 @@ func (p *Publisher) PublishUpload(ctx context.Context, req request.Request, a as
 	})
 	to := p.publishingTo(recording, recording, from, sent)
 	if admitted.Omitted {
-		to = p.withoutSources()
+		to = image.WithoutSources(p.Bucket, p.Registry)
 	}
 	out, err := to.Publish(ctx, a, env)
-	if errors.Is(err, errNoSource) {
+	if errors.Is(err, image.ErrNoSource) {
 		return out, rejection("asset_unusable", "the asset "+clip(cmp.Or(a.DisplayName, a.ID))+" is no longer at its destination",
 			"it was there when the deploy was planned, so it was not uploaded", request.NextForOmitted)
 	}
@@ -68,16 +68,7 @@ func (p *Publisher) PublishUpload(ctx context.Context, req request.Request, a as
 
 // Published reports whether every destination of an asset has it. It writes nothing.
 func (p *Publisher) Published(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error) {
-	_, err := p.withoutSources().Publish(ctx, a, env)
-	if _, noStorage := errors.AsType[*asset.MissingTargetError](err); noStorage || errors.Is(err, errNoSource) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// withoutSources returns a publisher that fails with errNoSource where a destination lacks an asset.
-func (p *Publisher) withoutSources() *asset.Publisher {
-	return p.publishingTo(p.Bucket, p.Registry, noSource{}, noSource{})
+	return image.Published(ctx, p.Bucket, p.Registry, a, env)
 }
 
 func (p *Publisher) publishingTo(bucket asset.Bucket, registry image.Registry, files asset.Source, images image.Source) *asset.Publisher {
@@ -87,16 +78,3 @@ func (p *Publisher) publishingTo(bucket asset.Bucket, registry image.Registry, f
 	}
 	return to
 }
-
-var errNoSource = errors.New("the source was not uploaded")
-
-// noSource is the source of an asset that was not uploaded. A publisher reads a source only if a destination lacks the asset.
-type noSource struct{}
-
-// Files implements asset.Source.
-func (noSource) Files(context.Context, string) ([]asset.File, asset.Copy, error) {
-	return nil, nil, errNoSource
-}
-
-// Image implements image.Source.
-func (noSource) Image(context.Context, assembly.Asset) (*image.Image, error) { return nil, errNoSource }

@@ -169,7 +169,7 @@ func (r recorder) join(ctx context.Context, at assettrust.Place, stored assettru
 			continue
 		}
 		source, err := r.source()
-		if errors.Is(err, errNoSource) {
+		if errors.Is(err, image.ErrNoSource) {
 			return nil
 		}
 		if err == nil && record.MadeFrom(digest, source) {

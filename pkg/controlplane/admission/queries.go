@@ -110,6 +110,7 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref execution.Upl
 	}
 	for _, stack := range stacks {
 		ask := Ask{Who: a.uploadKey.who, Command: runlog.CommandCancel, Of: of.Command, Stack: stack, Own: d.Account}
+		ask.Options.Revert = of.Options.Revert
 		if _, no := a.policy.Decide(ask); no != nil {
 			return "", "", a.recorded(ctx, sub, unknown)
 		}

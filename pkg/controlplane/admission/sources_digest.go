@@ -32,10 +32,10 @@ type sourceDigests struct {
 	main *archive
 }
 
-// of returns the digest of an asset's source. The error is errNoSource if the caller has not sent it.
+// of returns the digest of an asset's source. The error is image.ErrNoSource if the caller has not sent it.
 func (s *sourceDigests) of(ctx context.Context, a request.Asset) (string, error) {
 	if a.Omitted || s.req.Upload == nil {
-		return "", errNoSource
+		return "", image.ErrNoSource
 	}
 	if a.Source != nil {
 		return s.ofSeparate(ctx, a.Asset, *a.Source)
@@ -60,7 +60,7 @@ func (s *sourceDigests) of(ctx context.Context, a request.Asset) (string, error)
 	case s.req.Command == runlog.CommandPlan:
 		return s.ofUnlocated(ctx, a.Asset)
 	}
-	return "", errNoSource
+	return "", image.ErrNoSource
 }
 
 // ofUnlocated is for the plan of a rollout, whose admission has not looked for the archives of its assets.
@@ -71,14 +71,14 @@ func (s *sourceDigests) ofUnlocated(ctx context.Context, a assembly.Asset) (stri
 	}
 	owner, _ := parseUploadKey(s.req.Upload.Key)
 	if separate[a.Path] == "" || owner.who.Inbox != "" {
-		return "", errNoSource
+		return "", image.ErrNoSource
 	}
 	from, err := s.admitter.currentVersion(ctx, owner.who.Principal, separate[a.Path])
 	if err != nil {
 		return "", err
 	}
 	if from == nil {
-		return "", errNoSource
+		return "", image.ErrNoSource
 	}
 	return s.ofSeparate(ctx, a, *from)
 }
@@ -121,5 +121,5 @@ func (a *archive) imageDigest(of assembly.Asset) (string, error) {
 	case len(of.Executable) > 0 && len(a.reader.Files(of.Path)) == 1:
 		return "", errPacked
 	}
-	return "", errNoSource
+	return "", image.ErrNoSource
 }

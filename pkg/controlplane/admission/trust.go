@@ -287,12 +287,12 @@ func (d destination) stored() (assettrust.Stored, error) {
 // compare judges content of another caller that may be stored, by the source that this caller has sent.
 func (d destination) compare(digest string, s trustLevel, stored assettrust.Stored) (finding, error) {
 	var source string
-	err := errNoSource
+	err := image.ErrNoSource
 	sent := d.sources[d.use.ID]
 	if sent != nil {
 		source, err = sent()
 	}
-	unsent := errors.Is(err, errNoSource)
+	unsent := errors.Is(err, image.ErrNoSource)
 	// The plan that precedes a deploy has no sources. The deploy sends those that the plan does not report as present.
 	sentLater := unsent && sent != nil && d.req.Command == runlog.CommandPlan && !d.inRollout() && (s == foreign || !d.omitted[d.use.ID])
 	packed := errors.Is(err, errPacked)

@@ -80,6 +80,7 @@ func planLines(asked approval.Request, stacks []addrs.StackRef) []string {
 			found = append(found, fmt.Sprintf("%s (%d)", what, count))
 		}
 	}
+	add("changes of reverted stacks", len(risks.Held))
 	add("data at risk", len(risks.Stateful))
 	add("destructive changes", len(risks.Destructive))
 	add("IAM and security group changes", risks.Broadened)

@@ -68,12 +68,12 @@ const (
 	maxAllowedLength = 300
 )
 
-// AllowChange returns the values of --allow-change for a record. Those that consent to a loss of data come first.
+// AllowChange returns the values of --allow-change for a record. Those that consent to a loss of data or end a hold come first.
 func AllowChange(o request.Options) []string {
 	var stateful, others []string
 	for _, value := range o.AllowChange {
 		text := texts.Clip(state.Printable(value), maxAllowedLength)
-		if allowchange.IsStateful(value) {
+		if allowchange.IsStateful(value) || strings.HasPrefix(value, allowchange.Revert+"=") {
 			stateful = append(stateful, text)
 		} else {
 			others = append(others, text)

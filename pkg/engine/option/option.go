@@ -141,3 +141,18 @@ func KeyOfStep(name string) string {
 	}
 	return ""
 }
+
+// ForRevert returns those of a caller's options that apply to a revert: the ones that its flags set, and the ones that change no plan.
+// A revert is exempt from freezes, so it must not carry any other change.
+func ForRevert(given request.Options) request.Options {
+	kept := request.Options{
+		Revert: given.Revert, MoreSmallStacks: given.MoreSmallStacks, StateFormat: given.StateFormat, SkipLiveReads: given.SkipLiveReads,
+		Outline: given.Outline,
+	}
+	for _, o := range Table {
+		if len(o.FlagsOf("revert")) > 0 {
+			o.field(&kept).Set(o.field(&given))
+		}
+	}
+	return kept
+}

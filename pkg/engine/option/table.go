@@ -39,17 +39,17 @@ var Table = []Option{
 	// These options decide what a deploy changes.
 	{
 		Key: "replace", ChangesPlan: true, Step: "replace", OneTime: true, Guard: "replace",
-		Flags: []Flag{{Name: "replace", Commands: planning, Usage: "allow replacing resources that have a custom name; the old resource is deleted first"}},
+		Flags: []Flag{{Name: "replace", Commands: and(planning, "revert"), Usage: "allow replacing resources that have a custom name; the old resource is deleted first"}},
 	},
 	{
 		Key: "forceStatefulRecreation", ChangesPlan: true, Step: "forceStatefulRecreation", OneTime: true, Guard: "forceStatefulRecreation",
-		Flags: []Flag{{Name: "force-stateful-recreation", Commands: planning, Usage: "allow any loss of data, even by replacement"}},
+		Flags: []Flag{{Name: "force-stateful-recreation", Commands: and(planning, "revert"), Usage: "allow any loss of data, even by replacement"}},
 	},
 	{
 		Key: "allowChange", ChangesPlan: true, Step: "allowChange", OneTime: true,
 		Harmless: "it is the caller's own consent, and neither a plan policy nor an approval of the admission policy reads it",
 		Flags: []Flag{{
-			Name: "allow-change", Commands: planning,
+			Name: "allow-change", Commands: and(planning, "revert"),
 			Usage: "expect the changes that `VALUE` selects: [CHECKS=]RESOURCE[#PROPERTY]; stateful=PATH allows a loss of data; may be repeated",
 		}},
 	},
@@ -129,7 +129,7 @@ var Table = []Option{
 	},
 	{
 		Key: "skipFinalSnapshot", ChangesPlan: true, Step: "skipFinalSnapshot", OneTime: true, Guard: "skipFinalSnapshot",
-		Flags: []Flag{{Name: "skip-final-snapshot", Commands: and(planning, "destroy", "rollback"), Usage: "skip the final snapshots that deletion policies require"}},
+		Flags: []Flag{{Name: "skip-final-snapshot", Commands: and(planning, "destroy", "revert", "rollback"), Usage: "skip the final snapshots that deletion policies require"}},
 	},
 	{
 		Key: "group", ChangesPlan: true, Harmless: ofGroup,
@@ -171,28 +171,28 @@ var Table = []Option{
 	{
 		Key: "policies", WithSavedPlan: true, Step: "policies", Harmless: doesLess,
 		Flags: []Flag{{
-			Name: "policy", Commands: and(preparing, "destroy"), Into: func(g *Given) any { return &g.PolicyFiles },
+			Name: "policy", Commands: and(preparing, "destroy", "revert"), Into: func(g *Given) any { return &g.PolicyFiles },
 			Usage: "refuse a plan that the CEL expression in `FILE` does not allow; may be repeated",
 		}},
 	},
 	{
 		Key: "noRollback", Step: "noRollback", OneTime: true, Guard: "noRollback",
-		Flags: []Flag{{Name: "no-rollback", Commands: preparing, Usage: "keep the changes of a failed deploy, so that the next deploy continues from there"}},
+		Flags: []Flag{{Name: "no-rollback", Commands: and(preparing, "revert"), Usage: "keep the changes of a failed deploy, so that the next deploy continues from there"}},
 	},
 	{
 		Key: "wait", Step: "wait", Harmless: howOrWhen,
 		Flags: []Flag{{
-			Name: "no-wait", Commands: preparing, Into: func(g *Given) any { return &g.NoWait },
+			Name: "no-wait", Commands: and(preparing, "revert"), Into: func(g *Given) any { return &g.NoWait },
 			Usage: "don't wait for databases, gateways and load balancers to stabilize",
 		}, {
-			Name: "full-wait", Commands: preparing, Into: func(g *Given) any { return &g.FullWait },
+			Name: "full-wait", Commands: and(preparing, "revert"), Into: func(g *Given) any { return &g.FullWait },
 			Usage: "wait for everything that CloudFormation waits for, including distributions",
 		}},
 	},
 	{
 		Key: "resourceTimeouts", WithSavedPlan: true, Step: "resourceTimeouts", OneTime: true, Harmless: howOrWhen,
 		Flags: []Flag{{
-			Name: "resource-timeout", Commands: and(deploying, "plan", "destroy", "rollback"),
+			Name: "resource-timeout", Commands: and(deploying, "plan", "destroy", "revert", "rollback"),
 			Usage: "fail an operation after `TIME`, such as 10m, or AWS::RDS::*=3h for some types; may be repeated",
 		}},
 	},
@@ -209,14 +209,14 @@ var Table = []Option{
 	{
 		Key: "concurrency", Step: "concurrency", Harmless: howOrWhen,
 		Flags: []Flag{{
-			Name: "concurrency", Commands: and(preparing, "destroy", "rollback"), Default: plan.MapWidth,
+			Name: "concurrency", Commands: and(preparing, "destroy", "revert", "rollback"), Default: plan.MapWidth,
 			Usage: "run at most `N` operations of a stack at once; without this flag, --direct runs up to 64",
 		}},
 	},
 	{
 		Key: "stacks", Step: "stackConcurrency", Harmless: howOrWhen,
 		Flags: []Flag{{
-			Name: "stack-concurrency", Commands: and(preparing, "destroy"), Default: request.StacksAtOnce,
+			Name: "stack-concurrency", Commands: and(preparing, "destroy", "revert"), Default: request.StacksAtOnce,
 			Usage: "work on at most `N` stacks at once; without this flag, on up to 16 if they are small",
 		}},
 	},
@@ -245,6 +245,7 @@ var Table = []Option{
 		Key: "deleteRetained", Guard: "deleteRetained",
 		Flags: []Flag{{Name: "delete-retained", Commands: only("destroy"), Default: true, Usage: "with --local: also delete resources with DeletionPolicy: Retain"}},
 	},
+	{Key: "revert", Harmless: "a rule must allow the command deploy or revert, and the control plane takes the request from a version that it has kept"},
 	{Key: "ignoreWeakReaders", Harmless: ofCommand},
 	{
 		Key: "revertFailed", Harmless: ofCommand,

@@ -2,6 +2,8 @@ package request
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -24,6 +26,7 @@ func (r Request) ForStack(runID, root string, s Stack) Request {
 	r.Links = nil
 	r.Moves = Moves{}
 	r.Skipped = nil
+	r.Notes = nil
 	r.CreatedBefore = nil
 	r.After = ""
 	r.Audit = nil
@@ -36,9 +39,19 @@ func (r Request) provenanceOf(s Stack) *runlog.Provenance {
 	p := &runlog.Provenance{
 		Commit: audit.Commit, Subject: audit.Subject, SourceURL: audit.SourceURL,
 		Rollout: audit.Rollout, Version: r.OfRollout.Version, Environment: r.OfRollout.Environment, Revert: audit.Revert != nil,
-		Stage: s.Stage, App: r.FirstStack, Preview: r.Options.Group.Preview,
+		Stage: s.Stage, Path: s.DisplayName, App: r.FirstStack, Preview: r.Options.Group.Preview, Pruned: s.Part.Pruned,
 	}
-	if p.Revert {
+	if r.Watch {
+		p.Watch = fmt.Sprintf("%.8x", sha256.Sum256([]byte(cmp.Or(r.Holder, r.Caller))))
+	}
+
+	switch {
+	case s.Return != nil:
+		p.Commit = s.Return.Commit
+		p.Subject = s.Return.Subject
+		p.SourceURL = s.Return.SourceURL
+		p.Reversal = &s.Return.Reversal
+	case p.Revert:
 		p.SourceURL = r.OfRollout.SourceURL
 	}
 	return p

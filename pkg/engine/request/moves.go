@@ -30,7 +30,7 @@ type Moves struct {
 	Rights map[string]MoveRights `json:"rights,omitempty"`
 	// Policies are the plan policies of the control plane, if a stack has MoveRights.Within.
 	Policies []plan.Policy `json:"policies,omitempty"`
-	// Prepared lists the moves that a rollout has chosen. A plan shows them, and a deploy applies them.
+	// Prepared lists the moves that a revert or a rollout has chosen. A plan shows them, and a deploy applies them.
 	Prepared []tasks.Move `json:"prepared,omitempty"`
 	// Sources are the stacks outside the request from which a due move takes a resource. The deployment finds them.
 	Sources []Stack `json:"-"`

@@ -83,6 +83,8 @@ type Options struct {
 	// WaitForLock is how many seconds a run waits for a stack's lock. Waiting runs get the lock in the order of their arrival. With 0, the
 	// run is refused at once if the stack is locked. The limit is run.MaxWaitForLock.
 	WaitForLock int `json:"waitForLock,omitempty"`
+	// Revert makes a deploy return its stacks to earlier versions, in place of deploying a cloud assembly.
+	Revert *Revert `json:"revert,omitempty"`
 	// Task is the input of a state command.
 	Task *Task `json:"task,omitempty"`
 	// Lenient is for a plan that is only displayed, as by diff. Damaged state is repaired, and the checks that protect stateful resources

@@ -102,6 +102,8 @@ type Submitted struct {
 	// Watch and Hotswap are those of run.Submission.
 	Watch   bool `json:"watch,omitempty"`
 	Hotswap bool `json:"hotswap,omitempty"`
+	// Notes are the warnings about the choice of a revert's versions. The runs of single stacks have none.
+	Notes diag.Diagnostics `json:"notes,omitempty"`
 	// ReadOnly and Reverts are those of run.Submission.
 	ReadOnly bool     `json:"readOnly,omitempty"`
 	Reverts  []string `json:"reverts,omitempty"`
@@ -250,7 +252,7 @@ type StackSubmitted struct {
 	// AssetNames are the object keys and image tags that the stack's template may refer to, whether or not the run publishes them.
 	// It is nil in the request of an earlier release, and empty for a stack without assets.
 	AssetNames []string `json:"assetNames,omitzero"`
-	// AssetUses are the destinations whose publishers a control plane judges. Other modes and earlier releases list none.
+	// AssetUses are the destinations of its assets. A control plane judges their publishers, and a revert looks for them.
 	AssetUses []AssetUse `json:"assetUses,omitempty"`
 	// CDKStorage is true if the templates were left as they are because the stack keeps the asset storage of cdk bootstrap, or is to keep
 	// it. Redirected is true if they were prepared for Slipway's own storage. Both are false if there was nothing to choose.
@@ -277,8 +279,10 @@ type StackSubmitted struct {
 	ExpectedState *string `json:"expectedState,omitempty"`
 	// Inherits replaces the last deploy as the source of the parameters that the request has no value for. A revert sets it.
 	Inherits *Inherited `json:"inherits,omitempty"`
-	// Restore has the resources and values of earlier versions. Only a rollout sets it.
+	// Restore has the resources and values of earlier versions. Only a revert and a rollout set it.
 	Restore *restore.Spec `json:"restore,omitempty"`
+	// Return is set for each outermost stack of a request with Options.Revert.
+	Return *Return `json:"return,omitempty"`
 }
 
 // StackAdmitted has the fields of a stack that a control plane decides when it admits an upload.

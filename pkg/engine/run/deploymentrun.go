@@ -77,6 +77,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if warnings.HasErrors() {
 		return e.refuseOrAwaitLock(ctx, h, stored, append(warnings, moved.warnings()...))
 	}
+	if slices.ContainsFunc(warnings, func(d diag.Diagnostic) bool { return d.Code == codes.NothingToRollBack }) {
+		return e.endWithoutWork(ctx, h, warnings)
+	}
 	if moved == nil { // This comes before beginTurn, so that a refused deploy supersedes no other.
 		if held, err := e.refuseIfFrozen(ctx, h, planned.Request); held != nil || err != nil {
 			return *cmp.Or(held, &step.Step{}), err
@@ -131,10 +134,13 @@ func (e deploymentRun) plan(ctx context.Context, h runlog.Header, req request.Re
 			return nil, due, err
 		}
 	}
+	awaitAssets := e.startAssetCheck(ctx, req)
 	planned, err := planning.Deployment(ctx, req)
+	lacking := awaitAssets()
 	if err != nil {
 		return nil, due, err
 	}
+	planned.Diagnostics = append(planned.Diagnostics, lacking...)
 	return planned, due, e.reportDrift(ctx, req, planned.Drift)
 }
 
@@ -251,8 +257,14 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	if diags.HasErrors() {
 		return e.refuseOrAwaitLock(ctx, h, req, diags)
 	}
-	h.Diagnostics = diags
-	if h, err = e.closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
+	return e.endWithoutWork(ctx, h, diags)
+}
+
+// endWithoutWork closes a run that has nothing more to do than its plan.
+func (e deploymentRun) endWithoutWork(ctx context.Context, h runlog.Header, warnings diag.Diagnostics) (step.Step, error) {
+	h.Diagnostics = warnings
+	h, err := e.closeHeader(ctx, h, runlog.ResultSucceeded)
+	if err != nil {
 		return step.Step{}, err
 	}
 	return e.finishClosed(ctx, h)

@@ -25,7 +25,8 @@ import (
 // competes reports whether a run can supersede and be superseded. Inboxes and rollouts have their own order.
 func competes(h runlog.Header, req request.Request) bool {
 	ofCaller := req.Audit != nil && req.Audit.Principal != "" && req.Audit.Uploader == nil && req.Audit.Rollout == ""
-	return ofCaller && h.Kind == runlog.KindDeployment && h.Command == runlog.CommandDeploy && !req.Options.AssetsOnly
+	deploysApp := h.Command == runlog.CommandDeploy && !req.Options.AssetsOnly && req.Options.Revert == nil
+	return ofCaller && h.Kind == runlog.KindDeployment && deploysApp
 }
 
 // plannedDeploy describes a deploy by its stored request.

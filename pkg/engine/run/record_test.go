@@ -155,11 +155,14 @@ func TestTheRecordHasTheFactsOfTheRequest(t *testing.T) {
 	h := w.succeeded(w.finish(w.submitApp(a)))
 
 	own := w.children(h.RunID)["App"]
+	source := deployed.Source{
+		Commit: "c1", Subject: "Subject of c1", SourceURL: "https://example.com/pull/1", Run: h.RunID, Rollout: "v1", Version: "v1", Time: own.FinishedAt,
+		Created: true,
+	}
 	same(w, "the record", &deployed.Record{
-		State: own.State(), StateETag: own.StateETag, Stage: "Prod", Environment: "production", App: stackRef("First"),
-		Has: &deployed.Source{
-			Commit: "c1", Subject: "Subject of c1", SourceURL: "https://example.com/pull/1", Run: h.RunID, Rollout: "v1", Version: "v1", Time: own.FinishedAt,
-		},
+		State: own.State(), StateETag: own.StateETag, Stage: "Prod", Path: "App", Environment: "production", App: stackRef("First"),
+		Has: &source, Inputs: own.Footprint.Inputs,
+		Versions: []deployed.Version{{Source: source, File: h.RunID, Content: own.Footprint.Version.Content, First: true}},
 	}, w.described("App").Record)
 
 	playing("c2", valued("2"))(w)

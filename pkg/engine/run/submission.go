@@ -52,8 +52,9 @@ type Submission struct {
 	Parameters map[string]map[string]string
 }
 
-// Deploys reports whether the submission needs templates. That is true of a deploy, the plan of a deploy, and a task that asks for them.
+// Deploys reports whether the submission needs the app's templates. That is true of a deploy and its plan unless they revert, and of a task
+// that asks for them.
 func (s Submission) Deploys() bool {
-	return s.Command == runlog.CommandDeploy || s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy ||
-		s.Options.Task != nil && s.Options.Task.Templates
+	deploys := s.Command == runlog.CommandDeploy || (s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy)
+	return s.Options.Revert == nil && (deploys || (s.Options.Task != nil && s.Options.Task.Templates))
 }

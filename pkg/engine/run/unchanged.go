@@ -42,8 +42,12 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 		return h, nil
 	}
 	// If the record can't be read now, its write finds out why.
-	ended.Footprint.RecordETag, _ = e.records().ETag(checking, h.Stack)
+	record, recordETag, err := e.records().Current(checking, h.Stack)
+	ended.Footprint.RecordETag = recordETag
 	ended.Footprint.Unlocked = true
+	if err == nil {
+		e.closer().VersionOfIdle(checking, &ended, req, file, record)
+	}
 	e.reportPlan(ctx, ended, file)
 	return e.closeHeader(checking, ended, runlog.ResultSucceeded)
 }

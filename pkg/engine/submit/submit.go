@@ -39,8 +39,6 @@ type Desk struct {
 	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions that have it. It does not apply to a stack
 	// that keeps the storage of cdk bootstrap.
 	OwnStorage bool
-	// ListAssetUses makes the request list the destinations of each stack's assets, so that a control plane can judge their publishers.
-	ListAssetUses bool
 	// RunID is the ID of the run. If it is empty, a new one is generated.
 	RunID string
 	// CreatedAt is when the run was requested. The zero value means now.
@@ -74,7 +72,12 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		}
 	}
 
-	req, err := d.prepareWithStorage(ctx, asm, stacks, sub)
+	prepare := d.prepareWithStorage
+	if sub.Options.Revert != nil {
+		prepare = d.prepareRevert
+	}
+
+	req, err := prepare(ctx, asm, stacks, sub)
 	// The identity comes last, because it may wait for STS. A plan has no audit record.
 	if err == nil && d.Engine.CallerARN != nil && req.Audit != nil && sub.Command != runlog.CommandPlan {
 		req.Audit.Credentials = d.Engine.CallerARN(ctx)
@@ -137,7 +140,7 @@ func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		}
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
 	}
-	if d.ListAssetUses && commandOf(sub) == runlog.CommandDeploy {
+	if commandOf(sub) == runlog.CommandDeploy {
 		d.listAssetUses(&req, asm, stacks, redirects)
 	}
 	req.Audit.Assembly = runstore.Digest(templates...)

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/accounts/responsestore"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/asset/image"
@@ -176,6 +177,9 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	engine.RegisterBucket = (&accounts.Registrar{Storage: storage, StateBucket: func(ctx context.Context) (statebucket.Found, error) {
 		return p.bucket.Found(ctx)
 	}}).Register
+	engine.AssetPublished = func(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error) {
+		return image.Published(ctx, storage, clients.Registry(), a, env)
+	}
 	engine.Assets = &asset.Publisher{
 		Commands: true,
 		Create: func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {

@@ -2,24 +2,28 @@ package direct
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// withLateWarnings adds the warnings about the background writes to a closed run: the records of what its stacks run, and the releases of
-// their locks. The engine can't do that in this mode, because it does not wait for them.
+// withLateWarnings adds the warnings about the background writes to a closed run: the records of what its stacks run, their versions, and
+// the releases of their locks. The engine can't do that in this mode, because it does not wait for them.
 func (p *Plane) withLateWarnings(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	late, err := run.LateWarnings(ctx, p.Engine, h.RunID)
 	if err != nil {
 		return h, err
 	}
+	late = append(late, p.unstoredVersions(ctx)...)
 	if len(stackstate.UnreleasedLocks(h.Diagnostics)) == 0 {
 		failed := p.writeBehind.Unreleased(h.CreatedAt)
 		for _, key := range slices.Sorted(maps.Keys(failed)) {
@@ -36,6 +40,17 @@ func (p *Plane) withLateWarnings(ctx context.Context, h runlog.Header) (runlog.H
 		return stored, nil
 	}
 	return h, nil
+}
+
+// unstoredVersions marks the versions whose files could not be written as unavailable, and returns their warnings.
+func (p *Plane) unstoredVersions(ctx context.Context) (warnings diag.Diagnostics) {
+	records := deployed.Store{States: stackstate.New(p.States(), p.Log())}
+	failed := p.writeBehind.Unstored()
+	for _, key := range slices.Sorted(maps.Keys(failed)) {
+		stack, run := deployed.VersionAt(key)
+		warnings = append(warnings, deployed.NotStored(stack, errors.Join(failed[key], records.MarkUnavailable(ctx, stack, run))))
+	}
+	return warnings
 }
 
 // stackOfLock returns the stack whose lock has the key.

@@ -178,7 +178,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Announce != nil {
 		before.Go(func() error { return p.Announce(ctx) })
 	}
-	if p.Glances && len(stacks) <= snapshotStacks {
+	if p.Glances && sub.Options.Revert == nil && len(stacks) <= snapshotStacks {
 		for _, s := range stacks {
 			before.Go(func() error {
 				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner
@@ -196,7 +196,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		}
 	}
 	before.Go(func() error { return p.clearStacksOf(ctx, submitter, asm, stacks, sub) })
-	if sub.Options.Group.Prune { // The states decide which stacks are pruned, and a recovery may create or delete one.
+	// The states decide which stacks are pruned or reverted, and a recovery may change them.
+	if sub.Options.Group.Prune || sub.Options.Revert != nil {
 		if err := before.Wait(); err != nil {
 			return "", err
 		}

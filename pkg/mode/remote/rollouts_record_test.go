@@ -1,6 +1,7 @@
 package remote_test
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
@@ -9,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	records "github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // mergeCommit is like merge, for a rollout that reports a commit, its subject and a pull request.
@@ -73,8 +75,9 @@ func TestTheRecordOfARevertDescribesTheEarlierVersion(t *testing.T) {
 	want := records.Source{
 		Commit: "aaaaaaa", Subject: "Subject of aaaaaaa", SourceURL: "https://example.com/pull/aaaaaaa",
 		Run: has.Run, Rollout: revert.id, Version: good.id, Time: has.Time,
+		Revert: &runlog.Reversal{Version: good.id, To: good.id},
 	}
-	if has != want {
+	if !reflect.DeepEqual(has, want) {
 		t.Errorf("the stack has %+v, want %+v", has, want)
 	}
 	if got := runs.Record.Reverted.Version; got != bad.id {

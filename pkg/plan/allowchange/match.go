@@ -88,6 +88,11 @@ func (rules Rules) Stack(name string, paths ...string) (Rule, bool) {
 	return rules.first(func(r Rule) bool { return r.property == nil && slices.ContainsFunc(names, r.resource.matches) })
 }
 
+// Exact returns the rule with a text, which may have another letter case.
+func (rules Rules) Exact(text string) (Rule, bool) {
+	return rules.first(func(r Rule) bool { return strings.EqualFold(r.Text, text) })
+}
+
 // Everything returns the first rule that allows every change of every resource. Only such a rule covers resources that no plan lists.
 func (rules Rules) Everything() (Rule, bool) {
 	return rules.first(func(r Rule) bool { return r.property == nil && r.selector == "**" })

@@ -1,7 +1,7 @@
 // Package allowchange parses the values of --allow-change, and matches them against the changes of a plan.
 //
 // A value has the form [CHECKS=]RESOURCE[#PROPERTY]. Its syntax and meaning are those of the CDK CLI 2.1152, whose README describes them
-// under "Allowing expected changes". The check "stateful" is Slipway's own, and applies only to a value that names it.
+// under "Allowing expected changes". The checks "stateful", "revert" and "inexact" are Slipway's own, and apply only to a value that names them.
 package allowchange
 
 import (
@@ -20,6 +20,13 @@ const (
 	Broadening  = "broadening"
 	Destructive = "destructive"
 	Stateful    = "stateful"
+)
+
+// These checks stand alone, and their value has no wildcards. It is the ID of the revert that holds a stack, or the name of a stack whose
+// revert is not exact.
+const (
+	Revert  = "revert"
+	Inexact = "inexact"
 )
 
 // Rule is one parsed value.
@@ -82,6 +89,10 @@ func parseRule(text string) (Rule, error) {
 		return Rule{}, errors.New("it starts or ends with whitespace")
 	}
 
+	if check, name, found := strings.Cut(text, "="); found && (check == Revert || check == Inexact) {
+		return parseExact(text, check, name)
+	}
+
 	checks, rest, err := cutChecks(text)
 	if err != nil {
 		return Rule{}, err
@@ -102,6 +113,18 @@ func parseRule(text string) (Rule, error) {
 	if hasProperty {
 		rule.property, err = parseProperty(property)
 	}
+	return rule, err
+}
+
+var exactName = lazy.Regexp(`^[\w.-]+$`)
+
+func parseExact(text, check, name string) (rule Rule, err error) {
+	if !exactName().MatchString(name) {
+		return Rule{}, fmt.Errorf("the check %s takes the value that the refusal has printed, without wildcards", check)
+	}
+
+	rule = Rule{Text: text, checks: []string{check}, selector: name}
+	rule.resource, err = compileGlob(name)
 	return rule, err
 }
 

@@ -20,7 +20,7 @@ type StackLoss struct {
 	plan.Loss
 }
 
-// Losses returns the losses that the planner has marked in some plans. Only the plans of a deploy have any, and not those of a revert.
+// Losses returns the losses that the planner has marked in some plans. Only the plans of a deploy have any, and not those of a rollout's revert.
 func Losses(list []plan.StackView) (losses []StackLoss) {
 	for _, v := range list {
 		for _, loss := range v.Losses {
@@ -74,7 +74,7 @@ func (l StackLoss) CoveredBy(consents []plan.Consent) bool {
 
 	return slices.ContainsFunc(consents, func(c plan.Consent) bool {
 		sameResource := c.Stack == l.Stack && c.LogicalID == l.LogicalID
-		if sameResource && (c.AnyPhysicalID || c.PhysicalID == l.PhysicalID) {
+		if sameResource && ((c.AnyPhysicalID && !OfRevert(l.Loss)) || c.PhysicalID == l.PhysicalID) {
 			return true
 		}
 		if l.Kind != plan.LossSwitched {
@@ -89,9 +89,14 @@ func (l StackLoss) CoveredBy(consents []plan.Consent) bool {
 	})
 }
 
-// AllowedBy returns the value of --allow-change that covers the loss. The rules must be those for the check "stateful". A store's value
-// also covers what empties the store or switches away from it.
+// AllowedBy returns the value of --allow-change that covers the loss. A store's value also covers what empties the store or switches
+// away from it.
 func (l StackLoss) AllowedBy(rules allowchange.Rules) (rule allowchange.Rule, found bool) {
+	if OfRevert(l.Loss) {
+		return rules.Exact(l.AllowChange)
+	}
+
+	rules = rules.For(allowchange.Stateful)
 	switch {
 	case l.AllowChange == "":
 		return rule, false

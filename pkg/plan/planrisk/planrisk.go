@@ -23,6 +23,8 @@ type Risks struct {
 	Duplicates []string
 	// Successors are the new stacks that start empty, although they seem to take the place of a stack with data.
 	Successors []Successor
+	// Held are the stacks that the deploy changes although a revert holds them.
+	Held []string
 	// NotCompared lists the stacks that the deploy may change, but whose changes can't be computed in advance.
 	NotCompared []NotCompared
 }
@@ -61,6 +63,9 @@ func Of(list []plan.StackView) Risks {
 		}
 		if v.Duplicate {
 			r.Duplicates = append(r.Duplicates, stack)
+		}
+		if slices.ContainsFunc(v.Losses, func(l plan.Loss) bool { return l.Kind == plan.LossHeld }) {
+			r.Held = append(r.Held, stack)
 		}
 		if v.Predecessor != "" {
 			r.Successors = append(r.Successors, Successor{Stack: stack, Of: v.Predecessor})

@@ -28,6 +28,14 @@ func Refusal(losses []StackLoss) diag.Diagnostics {
 		Severity: diag.Error, Code: codes.DataLoss, Summary: "the deploy would lose data, and nobody has agreed to that",
 		Detail: strings.Join(clauses[:min(len(clauses), maxNamed)], "; "),
 	}.WithNext(advice(losses))
+	switch {
+	case allAre(losses, plan.LossHeld):
+		refusal.Code = codes.RevertHeld
+		refusal.Summary = "the deploy would change a reverted stack, and nobody has agreed to that"
+	case allAre(losses, plan.LossInexact):
+		refusal.Code = codes.RevertInexact
+		refusal.Summary = "the revert would not be exact, and nobody has agreed to that"
+	}
 	if more := len(clauses) - maxNamed; more > 0 {
 		refusal.Detail += "; the plan has " + texts.Plural(more, "further change") + " of this kind"
 	}
@@ -35,6 +43,10 @@ func Refusal(losses []StackLoss) diag.Diagnostics {
 		refusal.Stack = first.Name
 	}
 	return diag.Diagnostics{refusal}
+}
+
+func allAre(losses []StackLoss, kind plan.LossKind) bool {
+	return !slices.ContainsFunc(losses, func(l StackLoss) bool { return l.Kind != kind })
 }
 
 // RefusalAtWrite returns the error for a possible loss that has become certain.
@@ -59,11 +71,24 @@ func advice(losses []StackLoss) diag.Text {
 	}
 	sentences = distinct(sentences)
 
-	flags := "--force-stateful-recreation"
-	if !slices.ContainsFunc(losses, func(l StackLoss) bool { return l.AllowChange == "" }) {
-		flags = strings.Join(collections.Map(ValuesFor(losses), asFlag), " ")
+	ifMeant := "If the loss is meant, deploy with `"
+	switch {
+	case allAre(losses, plan.LossHeld):
+		ifMeant = "If the app has the fix now, deploy with `"
+	case slices.ContainsFunc(losses, func(l StackLoss) bool { return l.Kind == plan.LossInexact }):
+		ifMeant = "If you accept that, repeat the command with `"
 	}
-	return advised.Of(strings.Join(append(sentences[:min(len(sentences), maxNamed)], "If the loss is meant, deploy with `"+flags+"`."), " "))
+	return advised.Of(strings.Join(append(sentences[:min(len(sentences), maxNamed)], ifMeant+flagsFor(losses)+"`."), " "))
+}
+
+// flagsFor returns the flags that cover some losses.
+func flagsFor(losses []StackLoss) string {
+	var flags []string
+	if slices.ContainsFunc(losses, func(l StackLoss) bool { return l.AllowChange == "" }) {
+		flags = []string{"--force-stateful-recreation"}
+		losses = slices.DeleteFunc(slices.Clone(losses), func(l StackLoss) bool { return l.Kind != plan.LossHeld })
+	}
+	return strings.Join(append(flags, collections.Map(ValuesFor(losses), asFlag)...), " ")
 }
 
 func asFlag(value string) string {
@@ -96,7 +121,7 @@ func ValuesFor(losses []StackLoss) []string {
 			return l.AllowChange
 		}
 		merged := commonConstruct(group) + "/**"
-		if _, covers := l.AllowedBy(allowchange.Valid([]string{merged}).For(allowchange.Stateful)); covers {
+		if _, covers := l.AllowedBy(allowchange.Valid([]string{merged})); covers {
 			return merged
 		}
 		return l.AllowChange

@@ -35,6 +35,8 @@ const (
 	// List lists all stacks without reading their state. The response also says which stacks in Query.Stacks the caller may see, even if those
 	// stacks have no state.
 	List Subject = "list"
+	// Versions returns the records of all stacks that have one, also of those that were pruned.
+	Versions Subject = "versions"
 	// Check reads the state of each stack in Query.Stacks, and returns an Entry for each stack that has a Problem.
 	Check Subject = "check"
 	// Details, Importers and Template describe a single stack, which must be the only element of Query.Stacks.
@@ -72,6 +74,7 @@ type Query struct {
 // Response is the result of a Query.
 type Response struct {
 	List      *Listing    `json:"list,omitempty"`
+	Versions  []Versioned `json:"versions,omitempty"`
 	Check     []Entry     `json:"check,omitempty"`
 	Details   *Stack      `json:"details,omitempty"`
 	Importers *ImportedBy `json:"importers,omitempty"`
@@ -126,6 +129,8 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 	switch {
 	case q.Subject == List:
 		out.List, out.Complete, err = r.list(ctx, q.Stacks)
+	case q.Subject == Versions:
+		out.Versions, err = r.versions(ctx)
 	case q.Subject == Groups:
 		out.Groups, out.Complete, err = r.groups(ctx, q.Group)
 	case q.Subject == Check && len(q.Stacks) <= MaxReads:

@@ -56,7 +56,8 @@ func (list Timeouts) Check() error {
 func parseTimeout(item string) (pattern string, limit time.Duration, err error) {
 	pattern, text, hasType := strings.Cut(item, "=")
 	if !hasType {
-		pattern, text = "", item
+		pattern = ""
+		text = item
 	}
 
 	pattern = strings.TrimSpace(pattern)

@@ -79,6 +79,9 @@ func (r *reader) running(stacks []deployed.Stack) []Running {
 	return list
 }
 
+// holds is the text of the line for a revert that holds a stack.
+const holds = "is a revert, so the next deploy needs consent"
+
 // withRecorded adds what the records of a cell's stacks tell besides what they run, unless a rollout's own line tells it.
 func (r *reader) withRecorded(activities []Activity, stacks []deployed.Stack) []Activity {
 	for _, s := range stacks {
@@ -91,6 +94,10 @@ func (r *reader) withRecorded(activities []Activity, stacks []deployed.Stack) []
 			if !slices.ContainsFunc(activities, func(a Activity) bool { return a.same(reverted.Origin) }) {
 				activities = slices.Insert(activities, 0, reverted)
 			}
+		}
+
+		if held := s.Record.HeldBy; held != "" && !slices.ContainsFunc(activities, func(a Activity) bool { return a.Run == held && a.Text == holds }) {
+			activities = append(activities, Activity{Origin: Origin{Run: held}, Standing: standing.Succeeded, Text: holds})
 		}
 
 		if s.Record.Partly != nil {

@@ -83,6 +83,9 @@ func (t *turn) reviewOf(ctx context.Context, decided eventlog.Event, stacks []ad
 	return review, nil
 }
 
+// approverOf names the author of a decision, by the identity that a control plane has proven if there is one.
+func approverOf(d *spec.Decision) string { return cmp.Or(audit.NameOf(d.ID, d.PrincipalARN), d.Name) }
+
 // approvalsOf returns the rollout's approvals that have released a job. They are only for the run's audit record. An admission rule counts
 // the reviews in the run's own approval request.
 func (t *turn) approvalsOf(ctx context.Context, j job) ([]runlog.Review, error) {

@@ -94,7 +94,7 @@ func (t *turn) prepareClaims(ctx context.Context, w Work, req request.Request, s
 					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Began: t.j.Pending.Since,
 					// A revert has its own reasons to ask, and release 0.6.0 would refuse a version that has a level.
 					Options: collections.Omit(w.StepOptions, option.RequireApproval),
-					Rank:    t.order.Rank(), Found: before.states().WithData(),
+					Rank:    t.order.Rank(), Found: versions.WithData(before.states()),
 					Before: now.Content, Fingerprint: now.fingerprint, Overwrote: changed, Assets: cmp.Or(stacks[target.Place], &request.Stack{}).AssetNames,
 				})
 				return err

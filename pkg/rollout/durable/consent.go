@@ -58,8 +58,12 @@ func (t *turn) judgeLosses(ctx context.Context, w Work, p stepPlan, plans []plan
 
 	why := planrisk.Refusal(losses)[0]
 	advice, _ := stepAdvice(why.NextText())
-	failed := spec.Failf(codes.DataLoss, "the deploy in %s would lose data, and no admission rule lets anybody approve the rollout: %s. %s %s",
-		w.Environment(), why.Detail, inPlace(advice, p.Stacks, p.Roles, t.Runs.Plane), spec.StartNew)
+	would := "would lose data"
+	if why.Code == codes.RevertHeld {
+		would = "would change a reverted stack"
+	}
+	failed := spec.Failf(codes.DataLoss, "the deploy in %s %s, and no admission rule lets anybody approve the rollout: %s. %s %s",
+		w.Environment(), would, why.Detail, inPlace(advice, p.Stacks, p.Roles, t.Runs.Plane), spec.StartNew)
 	t.noteRefusal(refusal{Command: w.Command, Audit: t.auditOfWork(w), Why: whyRefused(failed)})
 	t.j.Code = codes.NeedsNewRollout
 	return noQuestion, failed

@@ -31,7 +31,7 @@ const maxCauseName = 100
 // refusals are the reason codes with which Slipway refuses a step before it changes a stack.
 var refusals = []string{
 	codes.Frozen, codes.DriftFound, "stale", codes.NotAllowed, "function_not_allowed", "plan_refused", "move_needs_stacks",
-	"approval_unavailable", codes.ApprovalExpired, codes.RevertNotApproved, "version_unavailable", "policy_denied",
+	"approval_unavailable", codes.ApprovalExpired, codes.RevertNotApproved, codes.VersionUnavailable, "policy_denied",
 	"policy_requires_approval", codes.DataLoss,
 }
 

@@ -9,6 +9,7 @@ import (
 
 	rule "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -20,7 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -81,7 +81,7 @@ func (t *turn) approvedPlan(ctx context.Context, w Work) (*stepPlan, error) {
 func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error {
 	var previews []preview
 	earlier := map[string][]spec.Target{}
-	moves := map[string][]versions.Move{}
+	moves := map[string][]revert.Move{}
 	released := t.order.ReleasedBy(request)
 	for _, s := range released {
 		command, changes := map[string]runlog.Command{spec.DeployType: runlog.CommandDeploy, spec.DestroyType: runlog.CommandDestroy}[s.Type]

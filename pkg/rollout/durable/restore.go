@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
@@ -49,8 +50,8 @@ func (e *Engine) readStackTree(ctx context.Context, stack addrs.StackRef) (stack
 	return e.stackTreeOf(ctx, stack, now)
 }
 
-func (f stackTree) states() versions.Family {
-	states := versions.Family{}
+func (f stackTree) states() revert.Family {
+	states := revert.Family{}
 	for name, now := range f {
 		states[name] = now.record
 	}
@@ -133,11 +134,11 @@ func (t *turn) restorationOfReturn(ctx context.Context, w Work) (versions.Restor
 
 // pendingMoves returns the resource moves in w whose resource is still at its old address. Every other move is either done already, or is
 // for a resource that this environment never had.
-func (t *turn) pendingMoves(ctx context.Context, w Work) ([]versions.Move, error) {
-	var pending []versions.Move
+func (t *turn) pendingMoves(ctx context.Context, w Work) ([]revert.Move, error) {
+	var pending []revert.Move
 	for _, m := range w.Moves {
 		var entries [2]*state.Resource
-		for i, at := range []versions.Address{m.From, m.To} {
+		for i, at := range []revert.Address{m.From, m.To} {
 			now, err := t.observe(ctx, at.StackRef)
 			if err != nil {
 				return nil, err
@@ -171,8 +172,4 @@ func (t *turn) specsOf(ctx context.Context, j job) (map[addrs.StackRef]*restore.
 }
 
 // movesOf returns the moves of a restoration as a refactor takes them.
-func movesOf(r versions.Restoration) []tasks.Move {
-	return collections.Map(r.Moves, func(m versions.Move) tasks.Move {
-		return tasks.Move{From: m.From.String(), To: m.To.String(), Account: m.To.Account, Region: m.To.Region}
-	})
-}
+func movesOf(r versions.Restoration) []tasks.Move { return collections.Map(r.Moves, revert.Move.Task) }

@@ -159,7 +159,7 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	}
 	source, err := e.Order(ctx, r.To)
 	if err != nil {
-		return Work{}, asFailure("version_unavailable", err)
+		return Work{}, asFailure(codes.VersionUnavailable, err)
 	}
 	source.Origin.Role = o.Origin.Role
 	source.Origin.Roles = o.Origin.Roles
@@ -418,7 +418,7 @@ func (t *turn) awaitRevertApproval(ctx context.Context) error {
 	case d.Result == expired:
 		return spec.Failf(codes.RevertNotApproved, "nobody has approved the revert within %d seconds", t.order.ApprovalTimeout)
 	case d.Result != spec.Approve:
-		return spec.Failf(codes.RevertNotApproved, "%s has rejected the revert", d.Name)
+		return spec.Failf(codes.RevertNotApproved, "%s has rejected the revert", approverOf(d))
 	}
 	return nil
 }
@@ -434,7 +434,7 @@ func (t *turn) deployReturn(ctx context.Context) error {
 	}
 	made := t.planOf(key)
 	if made == nil {
-		return spec.Failf("version_unavailable", "the version %s could not be planned", r.To)
+		return spec.Failf(codes.VersionUnavailable, "the version %s could not be planned", r.To)
 	}
 	if failed := cmp.Or(made.Failure, made.Blocked); failed != nil {
 		return failed

@@ -254,7 +254,7 @@ func (t *turn) awaitStepApproval(ctx context.Context) error {
 	case d.Result == expired:
 		return spec.Failf("approval_unavailable", "nobody has approved the step within %d seconds", t.order.ApprovalTimeout)
 	case d.Result != spec.Approve:
-		return spec.Failf(announce.ReasonRejected, "%s has rejected the step", d.Name)
+		return spec.Failf(announce.ReasonRejected, "%s has rejected the step", approverOf(d))
 	default:
 		return t.checkConfirmed(ctx, request, d)
 	}

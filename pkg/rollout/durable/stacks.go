@@ -242,7 +242,7 @@ func (t *turn) describeVersion(ctx context.Context, w Work) (_ request.OfRollout
 	source := t.order
 	if w.Returning {
 		if source, err = t.Order(ctx, w.Version); err != nil {
-			return request.OfRollout{}, asFailure("version_unavailable", err)
+			return request.OfRollout{}, asFailure(codes.VersionUnavailable, err)
 		}
 	}
 	return request.OfRollout{Version: w.Version, SourceURL: audit.SourceURL(source.Origin.SourceURL), Environment: w.Environment()}, nil
@@ -272,7 +272,7 @@ func (t *turn) parameters(ctx context.Context, version string) (spec.Secrets, er
 // have been deleted, or be encrypted with a key that this process doesn't have.
 func unavailable(version string, err error) error {
 	if errors.Is(err, versions.ErrAbsent) || errors.Is(err, secret.ErrSealed) {
-		return spec.Failf("version_unavailable", "the version %s can't be deployed: %v", version, err)
+		return spec.Failf(codes.VersionUnavailable, "the version %s can't be deployed: %v", version, err)
 	}
 	return err
 }

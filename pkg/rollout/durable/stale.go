@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
@@ -385,7 +386,7 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 		return by, err
 	}
 	if h.Audit.Rollout == "" {
-		by.change = texts.JoinNonEmpty(" of ", by.change, h.Audit.Name)
+		by.change = texts.JoinNonEmpty(" of ", by.change, cmp.Or(audit.Requester(h.Audit), h.Audit.Name))
 		return by, nil
 	}
 	by.change = "changed by rollout " + h.Audit.Rollout

@@ -8,12 +8,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -32,7 +32,7 @@ type Work struct {
 	// StepOptions holds the step's options, merged with the settings from cdk.json.
 	StepOptions map[string]any
 	// Moves is the step option that lists renamed or moved resources. A refactor command applies them before the deploy.
-	Moves []versions.Move
+	Moves []revert.Move
 	run.Submission
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -25,7 +26,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state/moves"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -144,17 +144,17 @@ func (w *Work) readMoves(value any) error {
 			return spec.Failf("step_invalid", "the option moves can't move %s to %v: each is SERVICE.LOGICALID, with services that the step deploys to one account and region of %s",
 				old, pairs[old], w.Environment())
 		}
-		w.Moves = append(w.Moves, versions.Move{From: from, To: to})
+		w.Moves = append(w.Moves, revert.Move{From: from, To: to})
 	}
 	return nil
 }
 
 // address parses the address of a resource in a step option, such as "Api.Queue" or, for a nested stack, "Api~Nested.Queue". The first part
 // is a stack's service name in the rollout, or the stack's own name. The last part is the logical ID.
-func (w *Work) address(text string) (versions.Address, bool) {
+func (w *Work) address(text string) (revert.Address, bool) {
 	dot := strings.LastIndexByte(text, '.')
 	if dot < 0 || dot == len(text)-1 {
-		return versions.Address{}, false
+		return revert.Address{}, false
 	}
 	outermost, _, _ := strings.Cut(text[:dot], "~")
 	i := slices.IndexFunc(w.Targets, func(t spec.Target) bool { return t.Service == outermost })
@@ -162,9 +162,9 @@ func (w *Work) address(text string) (versions.Address, bool) {
 		i = slices.IndexFunc(w.Targets, func(t spec.Target) bool { return t.Place.Name == outermost })
 	}
 	if i < 0 {
-		return versions.Address{}, false
+		return revert.Address{}, false
 	}
-	at := versions.Address{StackRef: w.Targets[i].Place, LogicalID: text[dot+1:]}
+	at := revert.Address{StackRef: w.Targets[i].Place, LogicalID: text[dot+1:]}
 	at.Name += text[len(outermost):dot]
 	return at, true
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -14,7 +15,7 @@ import (
 )
 
 // WithData returns the sorted restore.ID of each resource whose data an app would miss.
-func (f Family) WithData() (ids []string) {
+func WithData(f revert.Family) (ids []string) {
 	for _, rec := range f {
 		for _, r := range rec.Resources {
 			if diff.Stateful(r) && !restore.MayStartEmpty(r.ResourceType) {
@@ -37,9 +38,8 @@ func (v Version) resources() map[string]bool {
 
 // abandoned describes the resources with data that a revert takes out of use. earlier are those that were in use before the reverted
 // rollout. replacements are those that the rollout has brought in the place of another one, which the revert uses again.
-// wanted has the resources of the earlier version by address, had counts them, and absent has those that no stack uses now, by type.
-func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int, absent map[string][]string) (earlier, replacements []string) {
-	if len(s.Record.Versions) == 0 || len(wanted) == 0 {
+func (s Current) abandoned(match revert.Match) (earlier, replacements []string) {
+	if len(s.Record.Versions) == 0 || len(match.Wanted) == 0 {
 		return nil, nil
 	}
 	latest := s.Record.Versions[0]
@@ -48,16 +48,16 @@ func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int, a
 	for _, v := range s.Record.Versions[1:] {
 		maps.Copy(older, v.resources())
 	}
-	withData := collections.Set(s.Family.WithData())
+	withData := collections.Set(WithData(s.Family))
 	for name, rec := range s.Family {
 		for logicalID, r := range rec.Resources {
 			id := restore.ID(r)
 			brought := !older[id] && (own[id] || len(own) == 0)
-			at := s.address(name, logicalID)
-			if !withData[id] || had[s.keyOf(id)] > 0 {
+			at := revert.AddressIn(s.Record.Stack, name, logicalID)
+			if !withData[id] || match.Wants(s.Record.Stack, id) {
 				continue
 			}
-			successor := cmp.Or(wanted[at], strings.Join(absent[resourcetype.Canonical(r.ResourceType)], " or "))
+			successor := cmp.Or(match.Wanted[at], strings.Join(match.Absent[resourcetype.Canonical(r.ResourceType)], " or "))
 			reason := fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, successor)
 			if successor == "" {
 				reason = fmt.Sprintf("%s stops using %s, and the earlier version has no resource in its place", at, id)

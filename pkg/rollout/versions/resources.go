@@ -5,13 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 )
-
-// Family holds the state of a stack and the states of its nested stacks, keyed by stack name.
-type Family map[string]*state.Record
 
 // Entry holds the last known state entry of a resource. It is kept because the resource may still exist in AWS after being removed from
 // the state.
@@ -27,17 +25,10 @@ type Entry struct {
 	ByRevert bool `json:"byRevert,omitempty"`
 }
 
-// retains reports whether a resource's DeletionPolicy or UpdateReplacePolicy can keep it in AWS after it leaves the stack. A later deploy
-// reuses only resources that were retained. A resource that was not retained has been deleted, so a resource that has its name later
-// belongs to somebody else.
-func retains(r *state.Resource) bool {
-	return diff.Retained(r.DeletionPolicy) || r.UpdateReplacePolicy == "Retain"
-}
-
 // Observe updates r.Entries, the list of resources that a later deploy can reuse. family holds the current states of the stack and its
 // nested stacks. reverted is true if the run that has just ended was a revert. Observe is called before and after each run of a rollout,
 // and is idempotent.
-func (r *Record) Observe(family Family, rank string, reverted bool) {
+func (r *Record) Observe(family revert.Family, rank string, reverted bool) {
 	present := map[string]bool{}
 	var entries []Entry
 	for _, stack := range slices.Sorted(maps.Keys(family)) {
@@ -45,7 +36,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 			resource := family[stack].Resources[id]
 			present[restore.ID(resource)] = true
 			// Track stateful resources even without a Retain policy, because the change that replaces such a resource often adds the policy too.
-			if retains(resource) || diff.Stateful(resource) {
+			if revert.Retains(resource) || diff.Stateful(resource) {
 				entries = append(entries, Entry{Stack: stack, LogicalID: id, Resource: resource, Rank: rank})
 			}
 		}
@@ -54,17 +45,12 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 	for _, e := range r.Entries {
 		if !e.Left && family[e.Stack] != nil {
 			if successor := family[e.Stack].Resources[e.LogicalID]; successor != nil {
-				replaced := *e.Resource
-				replaced.UpdateReplacePolicy = successor.UpdateReplacePolicy
-				if successor.UpdateReplacePolicy != "Retain" {
-					replaced.DeletionPolicy = "" // The resource was replaced, so its DeletionPolicy did not apply.
-				}
-				e.Resource = &replaced
+				e.Resource = revert.Replaced(e.Resource, successor)
 			}
 		}
 		e.ByRevert = e.ByRevert || reverted && !e.Left
 		e.Left = true
-		if id := restore.ID(e.Resource); !present[id] && retains(e.Resource) && (e.ByRevert || remembered[id]) {
+		if id := restore.ID(e.Resource); !present[id] && revert.Retains(e.Resource) && (e.ByRevert || remembered[id]) {
 			entries = append(entries, e)
 		}
 	}

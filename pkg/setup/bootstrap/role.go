@@ -169,7 +169,8 @@ func UnnamedCommands(p admission.Policy) []string {
 		}
 		return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool {
 			hasApprovers := r.Approval != nil && len(r.Approval.By) > 0
-			return r.Lists(runlog.Command(command)) || (hasApprovers && runlog.Command(command) == admission.CommandApprove)
+			deploys := runlog.Command(command) == admission.CommandRevert && r.Lists(runlog.CommandDeploy)
+			return r.Lists(runlog.Command(command)) || deploys || (hasApprovers && runlog.Command(command) == admission.CommandApprove)
 		})
 	})
 }

@@ -1,4 +1,4 @@
-// Package deployed has the record of what each outermost stack runs: its commit, and its version if a rollout has deployed it. Every view
+// Package deployed has the record of what each outermost stack runs: its commit, and the versions that it can return to. Every view
 // that names a running commit reads this record, and asks [Describe] whether it is still the whole truth.
 //
 // The record is not in the sidecar, because a deploy without changes holds no lock. The engine writes it when it closes a stack's run.
@@ -7,9 +7,11 @@
 package deployed
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Record says what a stack runs.
@@ -28,8 +30,20 @@ type Record struct {
 	// Reverted is what the stack had before Has, wholly or else partly, if a revert has deployed Has.
 	Reverted *Source `json:"reverted,omitempty"`
 
-	// Stage is the path of the stack's Stage in its app, or "" for a top-level stack.
+	// Versions lists the last versions, newest first.
+	Versions []Version `json:"versions,omitempty"`
+	// Inputs is the runlog.Footprint.Inputs of Has. It tells a state command, which keeps them, from a deploy that the record lacks.
+	Inputs string `json:"inputs,omitempty"`
+	// RolledBack lists the last deploys since the newest version that were rolled back completely, newest first.
+	RolledBack []Source `json:"rolledBack,omitempty"`
+	// Pruned is the deploy that has destroyed the stack. The record then stays for KeptAfterPrune.
+	Pruned *Source `json:"pruned,omitempty"`
+	// HeldBy is the ID of the revert that holds the stack. It is only for display, because the sidecar decides.
+	HeldBy string `json:"heldBy,omitempty"`
+
+	// Stage is the path of the stack's Stage in its app, or "" for a top-level stack. Path is the stack's own.
 	Stage string `json:"stage,omitempty"`
+	Path  string `json:"path,omitempty"`
 	// Environment is the stack's environment in the last rollout that has deployed it. A plain deploy keeps it.
 	Environment string `json:"environment,omitempty"`
 	// App is the first stack of the cloud assembly. Stacks with the same App belong to one app.
@@ -52,4 +66,28 @@ type Source struct {
 	Version string `json:"version,omitempty"`
 	// Time is when the stack's run has ended.
 	Time time.Time `json:"time"`
+	// Revert is set if the deployment was a revert.
+	Revert *runlog.Reversal `json:"revert,omitempty"`
+	// Created is true if the deployment has created the stack, or has continued one that has.
+	Created bool `json:"created,omitempty"`
+	// Overwrote is true if the deployment has overwritten a change that has no version, such as a deploy by cdkd.
+	Overwrote bool `json:"overwrote,omitempty"`
+}
+
+// ID identifies a deploy and its version: by its rollout, or else by its deployment. A revert never has its rollout's ID, because that
+// may also be the ID of the version that it reverts.
+func (s Source) ID() string {
+	if s.Revert != nil {
+		return s.Run
+	}
+	return cmp.Or(s.Version, s.Run)
+}
+
+// Newest returns the last recorded deploy that has changed the stack, or nil if there is none.
+func (r *Record) Newest() *Source {
+	var complete *Source
+	if len(r.Versions) > 0 && !r.Versions[0].Found {
+		complete = &r.Versions[0].Source
+	}
+	return cmp.Or(r.Pruned, r.Partly, complete)
 }

@@ -9,8 +9,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -25,6 +27,19 @@ type Store struct {
 
 // Key returns the object key of a stack's record.
 func (s Store) Key(stack addrs.StackRef) string { return s.States.DeployedKey(stack) }
+
+// VersionKey returns the object key of the file that a deployment has stored for its version of a stack.
+func (s Store) VersionKey(stack addrs.StackRef, run string) string {
+	return layout.Version.Key(s.States.Prefix(), stack.Account, partition.Region(stack.Region), stack.Name, run)
+}
+
+// VersionAt is the inverse of Store.VersionKey.
+func VersionAt(key string) (stack addrs.StackRef, run string) {
+	stack.Account = layout.Version.Value(key, "account")
+	stack.Region = layout.Version.Value(key, "region")
+	stack.Name = layout.Version.Value(key, "stack")
+	return stack, layout.Version.Value(key, "run")
+}
 
 // stored is one read of a record.
 type stored struct {

@@ -18,14 +18,19 @@ func Concerns(h runlog.Header) bool {
 func after(was *Record, h runlog.Header) *Record {
 	succeeded := h.Result == runlog.ResultSucceeded
 	if h.StateETag == "" || (h.Command == runlog.CommandDestroy && succeeded) {
-		return nil
+		return afterRemoval(was, h)
 	}
 
 	// A record that has outlived its state describes an earlier stack of this name.
 	r := Record{StateETag: h.Footprint.FoundETag}
-	if was != nil && h.Footprint.FoundETag != "" {
+	if was != nil && (h.Footprint.FoundETag != "" || was.Pruned != nil || h.Provenance.Reversal != nil) {
 		r = *was
 	}
+
+	source := sourceOf(h)
+	source.Created = h.Footprint.FoundETag == "" || (r.Partly != nil && r.Partly.Created)
+	overtaken := r.Overtaken(h.Footprint.FoundETag, h.Footprint.FoundInputs)
+	source.Overwrote = len(r.Versions) > 0 && (overtaken || (r.Partly != nil && r.Partly.Overwrote))
 
 	// If somebody else has written the state since the record, only a successful deploy shows what the stack runs now.
 	accounted := r.StateETag == h.Footprint.FoundETag
@@ -35,21 +40,60 @@ func after(was *Record, h runlog.Header) *Record {
 	r.State = h.State()
 
 	switch {
-	case h.Provenance.Cleanup, rolledBack(h):
+	case h.Provenance.Cleanup:
+	case rolledBack(h):
+		r.addRolledBack(*source)
 	case h.Command == runlog.CommandRollback:
 		if succeeded && h.Footprint.Operated && !h.Footprint.LeavesJournal {
-			r.Partly = r.Irreversible
+			r.rollBack()
 		}
 	case deliversAll(h):
-		r.deliver(h, accounted)
+		r.hold(h)
+		r.addVersion(h, *source)
+		r.deliver(h, source, accounted)
 	default:
-		r.leaveIncomplete(h)
+		r.hold(h)
+		r.leaveIncomplete(h, source)
 	}
 
-	if r.Has == nil && r.Partly == nil {
+	if r.Has == nil && r.Partly == nil && r.Pruned == nil {
 		return nil
 	}
 	return &r
+}
+
+// afterRemoval returns the record of a stack that a run has destroyed or has left without state. A pruned stack keeps its versions.
+func afterRemoval(was *Record, h runlog.Header) *Record {
+	switch {
+	case was == nil || len(was.Versions) == 0:
+		return nil
+	case h.Provenance.Pruned:
+		return &Record{
+			State: was.State, StateETag: h.StateETag, Versions: was.Versions, Pruned: sourceOf(h),
+			Stage: was.Stage, Path: was.Path, Environment: was.Environment, App: was.App,
+		}
+	case h.Command == runlog.CommandDeploy && (was.Pruned != nil || h.Provenance.Reversal != nil):
+		return was
+	}
+	return nil
+}
+
+// rollBack records that `slipway rollback` has reverted all deploys of the journal.
+func (r *Record) rollBack() {
+	if r.Partly != nil && r.Irreversible == nil {
+		r.addRolledBack(*r.Partly)
+	}
+	r.Partly = r.Irreversible
+}
+
+// hold records that a person's revert has changed the stack, or that a deploy of the app has ended the hold.
+func (r *Record) hold(h runlog.Header) {
+	switch {
+	case h.Provenance.Reversal != nil && (h.Footprint.Operated || h.Counts.Changes()):
+		r.HeldBy = h.Root
+	case !h.Provenance.Revert && deliversAll(h):
+		r.HeldBy = ""
+	}
 }
 
 // deliversAll reports whether a run is a deploy after which the stack runs all that its template declares. A deploy that is PARTIAL only
@@ -68,8 +112,10 @@ func rolledBack(h runlog.Header) bool {
 }
 
 // deliver records a successful deploy. accounted is true if the record described the state that the deploy has found.
-func (r *Record) deliver(h runlog.Header, accounted bool) {
-	source := sourceOf(h)
+func (r *Record) deliver(h runlog.Header, source *Source, accounted bool) {
+	r.Inputs = h.Footprint.Inputs
+	r.Pruned = nil
+
 	unchanged := !h.Footprint.Operated && h.Footprint.FoundETag == h.StateETag
 	stillHas := unchanged && accounted && r.Has != nil && r.Partly == nil
 	r.place(h)
@@ -88,6 +134,8 @@ func (r *Record) deliver(h runlog.Header, accounted bool) {
 		return
 	case !h.Provenance.Revert:
 		r.Reverted = nil
+	case h.Provenance.Reversal != nil:
+		r.Reverted = cmp.Or(r.Partly, r.Has)
 	case r.Has != nil && r.Has.Version != source.Version:
 		r.Reverted = r.Has
 	default: // The revert has taken back a deploy that never succeeded here, or changes nothing.
@@ -100,8 +148,9 @@ func (r *Record) deliver(h runlog.Header, accounted bool) {
 }
 
 // leaveIncomplete records a deploy or a destroy that has done only a part of its work.
-func (r *Record) leaveIncomplete(h runlog.Header) {
-	r.Partly = sourceOf(h)
+func (r *Record) leaveIncomplete(h runlog.Header, source *Source) {
+	r.Partly = source
+	r.Pruned = nil
 
 	// Only a deploy that has failed writes the rollback journal.
 	if h.Command != runlog.CommandDeploy || h.Result != runlog.ResultFailed {
@@ -116,6 +165,7 @@ func (r *Record) leaveIncomplete(h runlog.Header) {
 // place records the app and the environment that a deploy has put the stack in.
 func (r *Record) place(h runlog.Header) {
 	r.Stage = h.Provenance.Stage
+	r.Path = h.Provenance.Path
 	r.App = h.Provenance.App
 	r.Preview = h.Provenance.Preview
 	r.Environment = cmp.Or(h.Provenance.Environment, r.Environment)
@@ -123,7 +173,12 @@ func (r *Record) place(h runlog.Header) {
 
 func sourceOf(h runlog.Header) *Source {
 	p := h.Provenance
-	return &Source{
+	source := &Source{
 		Commit: p.Commit, Subject: p.Subject, SourceURL: p.SourceURL, Run: h.Root, Rollout: p.Rollout, Version: p.Version, Time: h.FinishedAt,
+		Revert: p.Reversal,
 	}
+	if p.Revert && p.Reversal == nil {
+		source.Revert = &runlog.Reversal{Version: p.Version, To: p.Version}
+	}
+	return source
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -21,10 +23,10 @@ func (s Store) Ahead(ctx context.Context, stack addrs.StackRef) context.Context 
 	return ahead.Read(ctx, s.States.Objects(), s.Key(stack))
 }
 
-// ETag returns the ETag of a stack's record, or "" if there is none.
-func (s Store) ETag(ctx context.Context, stack addrs.StackRef) (string, error) {
+// Current returns a stack's record and its ETag. The record is nil if this release can read none, and the ETag is "" if there is none.
+func (s Store) Current(ctx context.Context, stack addrs.StackRef) (*Record, string, error) {
 	read, err := s.get(ctx, s.Key(stack))
-	return read.etag, err
+	return read.record, read.etag, err
 }
 
 // Write brings a stack's record up to date with a run that has its result. It is idempotent, and may be called after the run has released
@@ -64,6 +66,13 @@ func (s Store) tryWrite(ctx context.Context, h runlog.Header) error {
 		return err
 	}
 
+	// `slipway gc` deletes a file that stays behind.
+	var deleting sync.WaitGroup
+	defer deleting.Wait()
+	for _, run := range unlisted(read.record, next, h) {
+		deleting.Go(func() { _ = s.States.Objects().Delete(ctx, s.VersionKey(h.Stack, run), objectstore.Condition{}) })
+	}
+
 	if next == nil {
 		err := s.States.Objects().Delete(ctx, key, objectstore.Condition{IfMatch: read.etag})
 		if errors.Is(err, objectstore.ErrNotFound) {
@@ -96,28 +105,55 @@ func (s Store) isLate(ctx context.Context, record *Record, h runlog.Header) (boo
 
 // MarkChanged gives a stack the mark ChangedSince, for a writer that changes only the state of a nested stack. The record has just the
 // ETag of the outermost state, which would not reveal that. It is idempotent, and does nothing for a stack without a record.
-func (s Store) MarkChanged(ctx context.Context, stack addrs.StackRef) (err error) {
+func (s Store) MarkChanged(ctx context.Context, stack addrs.StackRef) error {
+	return s.edit(ctx, stack, func(r *Record) (changed bool) {
+		changed = r.StateETag != ""
+		r.StateETag = ""
+		return changed
+	})
+}
+
+// MarkUnavailable records that a deployment could not store the file of its version. It is idempotent.
+func (s Store) MarkUnavailable(ctx context.Context, stack addrs.StackRef, run string) error {
+	return s.edit(ctx, stack, func(r *Record) bool {
+		at := slices.IndexFunc(r.Versions, func(v Version) bool { return v.File == run && v.Available() })
+		if at >= 0 {
+			r.Versions[at].Content = ""
+		}
+		return at >= 0
+	})
+}
+
+// edit changes a stack's record, if it has one.
+func (s Store) edit(ctx context.Context, stack addrs.StackRef, change func(*Record) (changed bool)) (err error) {
 	for range writeAttempts {
-		if err = s.tryMarkChanged(objectstore.Fresh(ctx), s.Key(stack)); err == nil {
+		if err = s.tryEdit(objectstore.Fresh(ctx), s.Key(stack), change); err == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("marking stack %s as changed: %w", stack.Name, err)
+	return fmt.Errorf("marking the record of stack %s: %w", stack.Name, err)
 }
 
-func (s Store) tryMarkChanged(ctx context.Context, key string) error {
+func (s Store) tryEdit(ctx context.Context, key string, change func(*Record) bool) error {
 	read, err := s.get(ctx, key)
-	if err != nil || read.record == nil || read.record.StateETag == "" {
+	if err != nil || read.record == nil || !change(read.record) {
 		return err
 	}
 
-	read.record.StateETag = ""
 	body, err := document.Encode(read.record)
 	if err != nil {
 		return err
 	}
 	_, err = s.States.Objects().Put(ctx, key, body, objectstore.Condition{IfMatch: read.etag})
 	return err
+}
+
+// NotStored returns the warning for a version whose file could not be written.
+func NotStored(stack addrs.StackRef, err error) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Warning, Code: "version_not_stored", Stack: stack.Name, Summary: "a revert can't return to this version",
+		Detail: err.Error(), Next: "Deploy again to store it.",
+	}
 }
 
 // NotUpdated returns the warning for an error of Write or MarkChanged.

@@ -15,7 +15,7 @@ import (
 // maxTemplatesInMemory is how many templates are kept in memory while they are deleted.
 const maxTemplatesInMemory = 4 * concurrency
 
-// Delete deletes the responses, runs and templates that Find selected.
+// Delete deletes the responses, versions, runs and templates that Find selected.
 func (c *Collection) Delete(ctx context.Context) error {
 	erasing := &objectstore.ErasingStore{Store: c.objects}
 	if err := EraseResponses(ctx, erasing, c.Responses...); err != nil {
@@ -23,6 +23,9 @@ func (c *Collection) Delete(ctx context.Context) error {
 	}
 	if erasing.Failure != nil {
 		c.Warnings = append(c.Warnings, objectstore.EraseWarning(LateResponses, erasing.Failure))
+	}
+	if err := c.deleteVersions(ctx); err != nil {
+		return err
 	}
 	for _, id := range c.Runs {
 		if err := c.deleteRun(ctx, c.expired[id], c.keys[id]); err != nil {

@@ -108,6 +108,9 @@ func (p *Pass) deleteRuns(ctx context.Context, c *Collection, now time.Time) err
 		return err
 	}
 	if len(batch) == 0 {
+		if err := c.collectVersions(ctx, now); err != nil {
+			return err
+		}
 		return p.findOldTemplates(ctx, c, now)
 	}
 	since := batch[len(batch)-1].CreatedAt

@@ -48,6 +48,8 @@ type Found struct {
 	Templates []string `json:"templates"`
 	// Responses has the S3 keys of the responses of custom resources that no run will read.
 	Responses []string `json:"responses,omitempty"`
+	// Versions has the S3 keys of the versions of stacks that no revert can use any more.
+	Versions []string `json:"versions,omitempty"`
 	// Bytes is the total size of the objects that would be deleted.
 	Bytes int64 `json:"bytes"`
 }
@@ -65,6 +67,9 @@ type Collection struct {
 	expired map[string]runlog.Header
 	// keys maps the ID of each run to be deleted to the S3 keys of its files.
 	keys map[string][]string
+
+	// versions has the objects that Versions names.
+	versions []objectstore.Info
 
 	// needed is the set of run IDs and template digests that the scanned files refer to. Those runs and templates must not be deleted.
 	needed map[string]bool
@@ -108,6 +113,9 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 	for _, info := range responses {
 		c.Responses = append(c.Responses, info.Key)
 		c.Bytes += info.Size
+	}
+	if err := c.findVersions(ctx, infos, now); err != nil {
+		return nil, err
 	}
 	var old []objectstore.Info
 	for _, info := range infos {

@@ -164,6 +164,12 @@ var (
 		Pattern: "slipway/prefixes/{prefix...}/deployed/{account}/{region}/{stack}.json", Order: Listed, Retention: WhileNeeded,
 		Contents: "the same, if the prefix is not `cdkd`",
 	})
+	// With --direct, the record may list a version whose file is not stored. A revert to that version is refused.
+	Version = add(Entry{
+		Pattern: "slipway/versions/{prefix...}/{account}/{region}/{stack}/{run}.json", Order: Note, Optional: true, Trails: true,
+		Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Contents: "what a revert needs of [one version](#versions) of a stack",
+	})
 	Claims = add(Entry{
 		Pattern:  "slipway/claims/{prefix...}/{account}.json",
 		Contents: "the [claims](#claims) of an account's runs on exports and slots",

@@ -25,7 +25,7 @@ type Audit struct {
 	StartedRollout string `json:"startedRollout,omitempty"`
 	// Rollout is the ID of the rollout that started the run.
 	Rollout string `json:"rollout,omitempty"`
-	// Revert is set if that rollout returns the stacks to an earlier version. No submission can set it.
+	// Revert is set if the run returns the stacks to an earlier version. Only the control plane sets it.
 	Revert *Revert `json:"revert,omitempty"`
 	// Stacks are the requested stacks.
 	Stacks []AuditedStack `json:"stacks,omitempty"`
@@ -54,7 +54,7 @@ func (a *Audit) HasFlow() bool { return a != nil && a.Flow != "" }
 
 // Revert describes a deploy that returns to an earlier version.
 type Revert struct {
-	// Version is the ID of the rollout that has deployed that version.
+	// Version is the ID of that version, or of the newest one if the stacks return to several.
 	Version string `json:"version"`
 	// Stage is the rollout stage whose failure has caused the revert. It is empty if the requester has asked for it.
 	Stage string `json:"stage,omitempty"`

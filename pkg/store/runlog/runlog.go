@@ -126,6 +126,11 @@ type Counts struct {
 	Settings int `json:"settings,omitempty"`
 }
 
+// Changes reports whether a run has changed a resource, its address, an output or a setting.
+func (c Counts) Changes() bool {
+	return c.Created+c.Updated+c.Replaced+c.Deleted+c.Retained+c.Moved+c.MovedOut+c.Outputs+c.Settings > 0
+}
+
 // Failure describes the first error that made a run end as FAILED or PARTIAL.
 type Failure struct {
 	// Code identifies the kind of failure, such as "operation_failed". It may be empty if a release up to 0.5.0 has stored the failure.

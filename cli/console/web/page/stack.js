@@ -10,9 +10,10 @@ import { by } from "./requester.js";
 import { Drift, Outputs, Parameters, References, Template } from "./stacktabs.js";
 import { selectedTab, tabList } from "./tabs.js";
 import { Resources } from "./tree.js";
+import { Versions } from "./versions.js";
 
 /** @type {Record<string, (props: StackTab) => unknown>} */
-const tabs = { Resources, Outputs, Parameters, "Imports and exports": References, Drift, History, Template };
+const tabs = { Resources, Outputs, Parameters, "Imports and exports": References, Drift, History, Versions, Template };
 const names = Object.keys(tabs);
 
 /** @param {Row} row */

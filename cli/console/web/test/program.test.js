@@ -321,3 +321,23 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     assert.doesNotMatch((await Promise.all(responses)).join(), /correct-horse/);
   });
 });
+
+test("the versions of a stack, and the hold of its revert", async () => {
+  const { dir, slipway, look } = project(browser);
+  slipway("deploy --all --yes");
+  const file = join(dir, "cdk.out/ShopData.json");
+  const template = JSON.parse(readFileSync(file, "utf8"));
+  template.Resources.News = { Type: "AWS::SNS::Topic" };
+  writeFileSync(file, JSON.stringify(template));
+  slipway("deploy --all --yes");
+  slipway("revert ShopData --yes");
+
+  await look([], async (page) => {
+    await page.locator(".stacks").getByRole("link", { name: "ShopData" }).click();
+    await page.getByRole("tab", { name: "Versions" }).click();
+    await page.getByText("holds this stack").waitFor();
+    await page.getByRole("row", { name: "revert to" }).waitFor();
+    assert.equal(await page.getByRole("tabpanel").getByRole("row").count(), 4);
+    await examine(page, "versions");
+  });
+});

@@ -26,6 +26,7 @@ import (
 func (c *closing) finishDeploy(ctx context.Context) error {
 	switch {
 	case c.result != runlog.ResultFailed:
+		defer c.startVersion(ctx)()
 		return c.finishSuccess(ctx)
 	case c.rollsBack():
 		return c.finishRolledBack(ctx)
@@ -54,6 +55,7 @@ func (c *closing) finishSuccess(ctx context.Context) error {
 	}
 	c.ws.ForgetRefusedDeletes(func(id string) bool { return t.Resources[id] != nil && t.Live(id, c.file.Facts.Conditions) })
 	c.ws.SetConsentedDeletes(c.file.ConsentedDeletes)
+	d.recordHold()
 	if err := d.recordUses(); err != nil {
 		return err
 	}
@@ -63,6 +65,9 @@ func (c *closing) finishSuccess(ctx context.Context) error {
 
 	if err := c.saveGeneration(ctx, d.recordSettings()); err != nil {
 		return err
+	}
+	if c.header.Provenance != nil {
+		c.header.Footprint.Inputs = c.ws.Inputs()
 	}
 	c.indexExports(ctx, d.currentExports())
 

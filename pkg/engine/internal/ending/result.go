@@ -33,6 +33,7 @@ func (c *closing) judge() {
 	h.Counts = t.counts
 	if h.Provenance != nil {
 		h.Footprint.FoundETag = c.file.FoundETag
+		h.Footprint.FoundInputs = c.file.FoundInputs
 		h.Footprint.Operated = hasBegunAny(c.ops)
 	}
 

@@ -34,6 +34,7 @@ var steps = []step{
 	// These bring the state up to date, and decide the result.
 	{on: always, take: (*closing).saveResults},
 	{on: always, take: pure((*closing).judge)},
+	{on: withLock, command: runlog.CommandDeploy, take: (*closing).keepRetainedByRevert},
 	{on: always, take: (*closing).addNested},
 	{on: withLock, take: (*closing).keepNestedOfPreview},
 	{on: always, take: (*closing).keepConsent},
@@ -46,6 +47,7 @@ var steps = []step{
 	{on: lostLock, command: runlog.CommandDestroy, take: (*closing).finishNestedDestroy},
 	{on: withLock, command: runlog.CommandRollback, take: (*closing).finishReplay},
 	{on: lostLock, command: runlog.CommandRollback, take: (*closing).shortenJournal},
+	{on: done, command: runlog.CommandDeploy, take: (*closing).restoreHold},
 	{on: always, take: pure((*closing).noteWrites)},
 
 	// These report what has happened.

@@ -218,7 +218,8 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		end, ends := c.endOfWait(o, op)
 		timesOut := !ends && c.mayTimeOut(op, progress)
 		if timesOut {
-			end, ends = e.timeoutAt(c.input, op), true
+			end = e.timeoutAt(c.input, op)
+			ends = true
 		}
 		switch {
 		case timesOut && !responded.Before(end):

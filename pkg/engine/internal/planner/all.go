@@ -231,6 +231,7 @@ func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
 		Binding: p.Binding, Occupant: p.Occupant, app: p.app, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
 	}
+	placeholder.View.Revert = p.View.Revert
 	placeholder.file.CDKStorage = p.file.CDKStorage
 	if p.denied != nil {
 		return placeholder, p.denied

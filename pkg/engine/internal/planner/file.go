@@ -53,6 +53,9 @@ type File struct {
 	NoRollback bool `json:"noRollback,omitempty"`
 	// FoundETag is the ETag of the state that the run of an outermost stack has planned from.
 	FoundETag string `json:"foundEtag,omitempty"`
+	// FoundInputs is that of runlog.Footprint, and FormerHold is the revert that has held the stack before this run.
+	FoundInputs string `json:"foundInputs,omitempty"`
+	FormerHold  string `json:"formerHold,omitempty"`
 	// Initial is true if the stack had no state before this run.
 	Initial bool `json:"initial,omitempty"`
 	// Identity identifies this instance of the stack. It is empty in plans from releases that had no instance IDs.

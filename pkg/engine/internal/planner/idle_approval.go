@@ -79,6 +79,7 @@ func (p *Stack) pendingWork(s request.Stack) string {
 		{len(p.moved) == 0, "a move of one of its resources is due"},
 		{p.Idle() && !p.mustRun && !p.showsChanges(), "its resources or outputs may change when it runs"},
 		{p.Occupant == "" && s.Displaces == "" && len(f.Slots) == 0, "its state or one of its resources has to be moved"},
+		{f.FormerHold == "" || s.Restore.Reverts(), "the deploy ends the hold of a revert"},
 		{f.IgnoredTags == nil, "its list of ignored tags changes"},
 		{p.stored.template, "its template is not the stored one"},
 		{p.stored.inputs, "its parameters, its termination protection or the values that it reads are not the stored ones"},

@@ -22,9 +22,9 @@ import (
 // No deploy deletes or abandons data unless somebody has agreed to that change. Package planrisk says what a loss is. This file marks the
 // losses in the plans of a deployment, and refuses it before its first change. losses_run.go judges what only a stack's own run can find.
 
-// markLosses sets StackView.Losses in the plans of a deploy. A revert has rules of its own.
+// markLosses sets StackView.Losses in the plans of a deploy. A rollout's revert has rules of its own.
 func (d *deployment) markLosses() {
-	if d.at.command != runlog.CommandDeploy || !d.readsLive || Reverts(d.req) {
+	if d.at.command != runlog.CommandDeploy || !d.readsLive || revertsInRollout(d.req) {
 		return
 	}
 
@@ -34,6 +34,7 @@ func (d *deployment) markLosses() {
 			finder.mark(p)
 		}
 		d.adviseOnStack(s, d.plans[i])
+		d.markInexact(s, d.plans[i])
 	}
 	for _, p := range finder.plans {
 		p.markAllowed(d.req)
@@ -60,7 +61,7 @@ func (p *Stack) markAllowed(req request.Request) {
 		return
 	}
 
-	rules := allowchange.Valid(req.Options.AllowChange).For(allowchange.Stateful)
+	rules := allowchange.Valid(req.Options.AllowChange)
 	for i, loss := range p.View.Losses {
 		l := planrisk.StackLoss{Stack: p.ref(), Loss: loss}
 		_, hasValue := l.AllowedBy(rules)
@@ -68,7 +69,8 @@ func (p *Stack) markAllowed(req request.Request) {
 			return d.LogicalID == loss.LogicalID && d.PhysicalID == loss.PhysicalID
 		})
 		agreed := l.CoveredBy(req.Consented) || l.CoveredBy(req.Accepted)
-		p.View.Losses[i].Allowed = req.Options.ForceStatefulRecreation || hasValue || leftUndone || agreed
+		forced := req.Options.ForceStatefulRecreation && loss.Kind != plan.LossHeld
+		p.View.Losses[i].Allowed = forced || hasValue || leftUndone || agreed
 	}
 }
 

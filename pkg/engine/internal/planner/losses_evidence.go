@@ -61,6 +61,7 @@ func (f lossFinder) mark(p *Stack) {
 	}
 
 	p.View.Losses = append(p.View.Losses, planrisk.FindLosses(view, func(c diff.Change) planrisk.Evidence { return f.evidence(p, c) })...)
+	f.markHold(p)
 }
 
 func (f lossFinder) evidence(p *Stack, c diff.Change) planrisk.Evidence {

@@ -27,9 +27,9 @@ func (c *comparison) checkDataLoss() diag.Diagnostics {
 	return append(c.withAdviceForNewTypes(guardStateful(c.withoutPossibleReplacements(changes))), guardDisplaced(displaced)...)
 }
 
-// withoutPossibleReplacements leaves out the replacements that the run judges at the write. A revert has no losses to judge there.
+// withoutPossibleReplacements leaves out the replacements that the run judges at the write. A rollout's revert has no losses to judge there.
 func (c *comparison) withoutPossibleReplacements(changes []diff.Change) []diff.Change {
-	if Reverts(c.req) {
+	if revertsInRollout(c.req) {
 		return changes
 	}
 

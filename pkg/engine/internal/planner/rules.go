@@ -141,6 +141,7 @@ var (
 	// This phase is also judged after errors.
 	ofRequest = phase[*deployment]{
 		{code: "empty_stack", in: inDeployment | outermost, judge: pure((*deployment).warnOfEmptyStacks)},
+		{code: "revert_skips", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfChoice)},
 	}
 	// This phase is judged for each nested stack that has been compared.
 	ofNested = phase[*planning]{
@@ -177,6 +178,7 @@ var (
 	}
 	ofPlans = phase[*deployment]{
 		{code: codes.DataDeleted, in: rollback | inDeployment | outermost, judge: (*deployment).checkStoresReturnedTo},
+		{code: codes.NothingToRollBack, in: rollback | inDeployment | outermost, judge: pure((*deployment).warnOfNothingToRollBack)},
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: codeAPINotDeployed, in: deploy | destroy | inDeployment | outermost, judge: pure((*deployment).warnOfUnservedRoutes)},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},

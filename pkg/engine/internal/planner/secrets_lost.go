@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -68,7 +69,7 @@ func (c *comparison) checkUnprovenReplacements() (diags diag.Diagnostics) {
 				Detail:  "the state was changed outside Slipway, and a read of the resource does not show the value",
 			}.WithNext(
 				"If the value is the same, run ", diag.Slipway("orphan").On(root).With(address), " and then ",
-				diag.Slipway("import").On(root).Flags("--resource", address+"="+c.working.Persisted.Resources[id].PhysicalID),
+				tasks.ImportCommand(c.stack.StackRef, tasks.Finding{LogicalID: id, PhysicalID: c.working.Persisted.Resources[id].PhysicalID}),
 				" with the same parameters. Both leave the resource as it is. If the value has changed, pass --recreate "+address+".",
 			))
 		}

@@ -147,6 +147,11 @@ func (c *planning) identify(ctx context.Context) error {
 	if was := c.working.Generation; was != nil {
 		c.plan.file.FormerTemplate = was.TemplateDigest
 	}
+	c.plan.file.FoundInputs = c.working.Inputs()
+	c.plan.file.FormerHold = c.working.HeldBy()
+	if s.Return != nil && !c.at.nested {
+		c.plan.View.Revert = &plan.Revert{Version: s.Return.Version, Commit: s.Return.Commit, Subject: s.Return.Subject, Undoes: s.Return.Undoes}
+	}
 	if s.Moved != nil && !c.at.nested {
 		c.plan.file.Moves = s.Moved.Counts
 	}

@@ -93,6 +93,9 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 		s.working.RecordReuses(s.Header.RunID, s.File.Orphans)
 		s.working.InheritStale(s.Request.Stacks[0].RecreatedByParent())
 		s.File.RecordCrossStack(s.working, s.Request)
+		if len(s.File.Plan.Operations) > 0 {
+			planner.Hold(s.working, s.Request)
+		}
 		if err := s.File.RecordGroup(s.working, s.Request); err != nil {
 			return step.Step{}, err
 		}

@@ -33,6 +33,14 @@ const (
 	UnexpectedState = "unexpected_state"
 	// OutsideValueChanged means that a value from outside the stack, such as an export, has changed since the plan was approved.
 	OutsideValueChanged = "outside_value_changed"
+	// RevertHeld means that a deploy would change a stack that a person has reverted. RevertInexact means that a revert would not restore
+	// its version exactly. Neither has consent.
+	RevertHeld    = "revert_held"
+	RevertInexact = "revert_inexact"
+	// NothingToRollBack warns that no stack of a rollback has a failed deploy to revert.
+	NothingToRollBack = "nothing_to_roll_back"
+	// VersionUnavailable means that a revert can't restore the version of a stack.
+	VersionUnavailable = "version_unavailable"
 	// NotStable means that a resource has not been seen stable since an earlier run has changed it.
 	NotStable = "not_stable"
 	// DataDeleted means that a rollback is refused, because the cleanup of a deploy that it would revert has deleted a stateful resource.

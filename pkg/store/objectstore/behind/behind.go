@@ -129,6 +129,8 @@ type writer struct {
 	failures map[string]error
 	// unreleased has the failed deletes of locks, by key, until this process takes the lock again.
 	unreleased map[string]failedRelease
+	// unstored has the failed writes of the files of versions, by key, until Unstored has returned them.
+	unstored map[string]error
 	// lastCreateSeq is the sequence number of the latest write that created a run's root object (kind Head) or an object of kind Own. Both
 	// are objects that this process will write again.
 	lastCreateSeq int
@@ -175,7 +177,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 		runCreatedAt: map[string]time.Time{}, takenOver: map[string]bool{}, independent: map[string]bool{}, private: map[string]bool{},
 		held: map[string]*hold{}, guards: map[string]*guard{}, signalReadAt: map[string]time.Time{}, unlockedReads: map[string]cachedObject{},
 		changedAt: map[string]time.Time{}, failures: map[string]error{}, snapshot: map[string]cachedObject{},
-		unreleased: map[string]failedRelease{}, parents: map[string]string{}, refreshing: map[string]bool{},
+		unreleased: map[string]failedRelease{}, unstored: map[string]error{}, parents: map[string]string{}, refreshing: map[string]bool{},
 	}}
 }
 

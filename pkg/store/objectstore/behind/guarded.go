@@ -218,6 +218,16 @@ type failedRelease struct {
 	err error
 }
 
+// Unstored returns the errors of the files of versions that could not be written, by key. It returns each once. Call Flush first.
+func (s *writer) Unstored() map[string]error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	failed := s.unstored
+	s.unstored = map[string]error{}
+	return failed
+}
+
 // Unreleased returns the errors of the lock files that could not be deleted since the given time, by key. Call Flush first.
 func (s *writer) Unreleased(since time.Time) map[string]error {
 	s.mu.Lock()

@@ -359,6 +359,8 @@ func (s *writer) recordResult(w *write, etag string, err error) {
 		if w.kind == Own && !w.cond.IfNoneMatch {
 			delete(s.owned, w.key)
 		}
+	case err != nil && !errors.Is(err, errTakenOver) && layout.Lookup(w.key) == layout.Version:
+		s.unstored[w.key] = err
 	case err == nil || layout.Lookup(w.key).Optional:
 	case !errors.Is(err, errTakenOver):
 		first = s.stopped == nil

@@ -1,0 +1,31 @@
+package admission
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// CommandRevert is a value for Rule.Commands. It allows `slipway revert`, which a rule for the command deploy allows too.
+const CommandRevert runlog.Command = "revert"
+
+// reverts reports whether the question is about a revert, its plan or its cancellation.
+func (a Ask) reverts() bool {
+	about := a.Command == runlog.CommandPlan || a.Command == runlog.CommandCancel
+	return a.Options.Revert != nil && (a.Command == runlog.CommandDeploy || (about && a.Of == runlog.CommandDeploy))
+}
+
+// admitRevert completes the audit record of a revert, and allows its moves. They return to an admitted version, and each stack that gives
+// a resource back is among the selected ones. approvals has what the rules demand for those.
+func (a *uploadAdmission) admitRevert(req *request.Request, approvals map[addrs.StackRef]*request.Approval) {
+	a.audit.Revert = req.Audit.Revert
+	a.audit.Commit = req.Audit.Commit
+	a.audit.Subject = req.Audit.Subject
+	a.audit.Stacks = req.Audit.Stacks[:min(len(req.Audit.Stacks), audit.MaxStacks)]
+
+	req.Moves.Rights = map[string]request.MoveRights{}
+	for stack, needed := range approvals {
+		req.Moves.Rights[stack.String()] = request.MoveRights{Approval: needed}
+	}
+}

@@ -1,0 +1,118 @@
+package ending
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// keepsVersions reports whether a deploy's run is one that can make a version.
+func keepsVersions(h runlog.Header) bool {
+	return h.Provenance != nil && !h.Provenance.Cleanup && !h.Provenance.Preview
+}
+
+// startVersion begins to store the file of the version that a successful deploy makes, beside its last save. wait notes the result in the
+// header. A failure is only a warning, because the stack is deployed.
+func (c *closing) startVersion(ctx context.Context) (wait func()) {
+	h := *c.header
+	if !keepsVersions(h) {
+		return func() {}
+	}
+
+	saved := workingstate.CopyRecord(c.ws.Record, h.Stack)
+	changed := h.Footprint.Operated || h.Counts.Changes() || h.Footprint.FoundETag == ""
+	made := runlog.NewVersion{Made: changed, Unchanged: !changed}
+	var failure error
+	stored := make(chan struct{})
+	go func() {
+		defer close(stored)
+		if !changed {
+			record, err := c.records().Record(ctx, h.Stack)
+			made.Made = err == nil && record.NeedsVersion(h.Footprint.FoundETag)
+		}
+		if made.Made {
+			made.Content, failure = c.storeVersion(ctx, h, c.req, c.file, saved)
+		}
+	}()
+
+	return func() {
+		<-stored
+		if made.Made {
+			noteVersion(c.header, made, failure)
+		}
+	}
+}
+
+// VersionOfIdle stores a version for a run that Idle has ended, if the stack's record needs one. record may be nil.
+func (c Closer) VersionOfIdle(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, record *deployed.Record) {
+	if !keepsVersions(*h) || !record.NeedsVersion(h.Footprint.FoundETag) {
+		return
+	}
+
+	saved, etag, err := c.States.Of(h.State()).Load(ctx)
+	if err == nil && etag != h.StateETag {
+		return // Another run has changed the stack, and makes its own version.
+	}
+
+	made := runlog.NewVersion{Made: true, Unchanged: true}
+	if err == nil {
+		made.Content, err = c.storeVersion(ctx, *h, req, file, saved)
+	}
+	noteVersion(h, made, err)
+}
+
+func (c Closer) records() deployed.Store { return deployed.Store{States: c.States} }
+
+// storeVersion stores the file of a version, given the stack's state. It may change saved.
+func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.Request, file planner.File, saved *state.Record) (string, error) {
+	var t *template.Template
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		t, err = runstore.Template(ctx, c.Objects, file.TemplateKey)
+		return err
+	})
+	nested, err := workingstate.LoadNested(ctx, c.States, h.State(), saved)
+	if err := cmp.Or(reading.Wait(), err); err != nil {
+		return "", err
+	}
+
+	// The state may still have removed resources, whose deletion is deferred or postponed.
+	for id := range saved.Resources {
+		if t.Resources[id] == nil || !t.Live(id, file.Facts.Conditions) {
+			delete(saved.Resources, id)
+			removed := state.NestedStackName(h.Stack.Name, id)
+			maps.DeleteFunc(nested, func(name string, _ *workingstate.State) bool { return strings.HasPrefix(name+"~", removed+"~") })
+		}
+	}
+
+	gen := file.Generation()
+	f := revert.NewFile(req, gen)
+	f.Assets = assetname.Union(slices.Collect(maps.Values(file.Assets))...)
+	f.Add(h.Stack.Name, saved, &gen)
+	for name, ws := range nested {
+		f.Add(name, ws.Persisted, ws.Generation)
+	}
+	return revert.Store{Records: c.records(), Vault: c.Sealing.Vault}.Put(ctx, h.Stack, h.Root, f)
+}
+
+func noteVersion(h *runlog.Header, made runlog.NewVersion, failure error) {
+	h.Footprint.Version = made
+	if failure != nil {
+		h.Diagnostics = append(h.Diagnostics, deployed.NotStored(h.Stack, failure))
+	}
+}

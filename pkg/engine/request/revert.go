@@ -1,0 +1,23 @@
+package request
+
+import "github.com/slipway-cdk/slipway/pkg/store/runlog"
+
+// Revert is what the caller of `slipway revert` asks for.
+type Revert struct {
+	// To is the ID of a version, or the beginning of its commit. If it is empty, the newest deploy of the stacks is reverted.
+	To string `json:"to,omitempty"`
+}
+
+// Return describes the version that `slipway revert` gives one stack.
+type Return struct {
+	runlog.Reversal
+
+	// Commit, Subject and SourceURL are those of the version.
+	Commit    string `json:"commit,omitempty"`
+	Subject   string `json:"subject,omitempty"`
+	SourceURL string `json:"sourceUrl,omitempty"`
+	// Inexact has a clause for each known way in which the result differs from the version, or discards somebody's change.
+	Inexact []string `json:"inexact,omitempty"`
+	// Assets are the version's assets that the stack does not use now. They must still be published.
+	Assets []AssetUse `json:"assets,omitempty"`
+}

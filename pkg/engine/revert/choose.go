@@ -1,0 +1,261 @@
+package revert
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// minCommit is the shortest beginning of a commit that names a version.
+const minCommit = 7
+
+// history is what is known of one selected stack.
+type history struct {
+	addrs.StackRef
+	// Record is empty if the stack has none.
+	deployed.Record
+
+	// etag is that of the stack's state, or "" if it has none. modified is when that was saved.
+	etag     string
+	modified time.Time
+	// overtaken is true if the stack has been deployed without its record, as by cdkd.
+	overtaken bool
+}
+
+// change is the newest deploy that has changed a stack. One that the record lacks has only a time.
+type change struct {
+	deployed.Source
+	complete bool
+}
+
+func (h *history) newestChange() (change, bool) {
+	newest := h.Newest()
+	switch {
+	case h.overtaken && len(h.Versions) > 0:
+		return change{Source: deployed.Source{Time: h.modified}}, true
+	case newest == nil, h.etag == "" && h.Pruned == nil:
+		return change{}, false
+	}
+	return change{Source: *newest, complete: h.Pruned == nil && h.Partly == nil}, true
+}
+
+func (h *history) index(version string) int {
+	return slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return v.ID() == version })
+}
+
+// choice says which version each stack gets.
+type choice struct {
+	// undoes and to are those of runlog.Reversal.
+	undoes, to string
+	// returns has the position of each returning stack's version in its record.
+	returns map[*history]int
+	// added are the stacks that did not exist at that time. So are those in received, if a move has given them their first state. Only
+	// their resources show that.
+	added, received []*history
+	// skipped are the IDs of the later deploys that were rolled back.
+	skipped []string
+}
+
+// choose decides which version each of the selected stacks gets. to is request.Revert.To. The error is diag.Diagnostics.
+func choose(stacks []*history, to string) (*choice, error) {
+	c := &choice{returns: map[*history]int{}}
+	var err error
+	if to != "" {
+		err = c.returnTo(stacks, to)
+	} else {
+		err = c.undoNewest(stacks)
+	}
+	return c, err
+}
+
+// undoNewest reverts the newest deploy that has changed one of the stacks. If that is a revert, it only finishes that.
+func (c *choice) undoNewest(stacks []*history) error {
+	var newest change
+	var changed *history
+	var recorded time.Time
+	for _, h := range stacks {
+		last, found := h.newestChange()
+		if found && (changed == nil || last.Time.After(newest.Time)) {
+			newest = last
+			changed = h
+		}
+		if last.Run != "" && last.Time.After(recorded) {
+			recorded = last.Time
+		}
+	}
+
+	switch {
+	case changed == nil:
+		return noEarlierVersion(stacks[0])
+	case newest.Revert != nil:
+		return c.finish(stacks, newest, changed)
+	}
+
+	c.undoes = newest.ID()
+	for _, h := range stacks {
+		for _, s := range h.RolledBack {
+			if s.Time.After(newest.Time) && !slices.Contains(c.skipped, s.Run) {
+				c.skipped = append(c.skipped, s.Run)
+			}
+		}
+
+		last, found := h.newestChange()
+		if !found || last.ID() != c.undoes || (last.Run == "" && last.Time.Before(recorded)) {
+			continue
+		}
+		if err := c.undo(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// undo gives a stack the version that it had before the deploy c.undoes.
+func (c *choice) undo(h *history) error {
+	earlier := 0
+	if len(h.Versions) > 0 && h.Versions[0].ID() == c.undoes {
+		earlier = 1
+	}
+
+	switch {
+	case earlier == 1 && h.Versions[0].Created:
+		c.added = append(c.added, h)
+	case earlier == len(h.Versions):
+		return c.withoutVersion(h)
+	default:
+		c.returns[h] = earlier
+	}
+	return nil
+}
+
+// withoutVersion accepts a stack that has no version of the wanted time only if it may not have existed then.
+func (c *choice) withoutVersion(h *history) error {
+	oldest := deployed.Version{Source: *cmp.Or(h.Partly, &deployed.Source{}), First: h.Has == nil}
+	if len(h.Versions) > 0 {
+		oldest = h.Versions[len(h.Versions)-1]
+	}
+
+	switch {
+	case oldest.Created && h.etag == "":
+	case oldest.Created:
+		c.added = append(c.added, h)
+	case oldest.First:
+		c.received = append(c.received, h)
+	default:
+		return c.notKept(h)
+	}
+	return nil
+}
+
+// finish repeats a revert for the stacks that it has not completed. changed is one that it has changed.
+func (c *choice) finish(stacks []*history, revert change, changed *history) error {
+	c.undoes = revert.Revert.Undoes
+	c.to = revert.Revert.To
+
+	var untouched []*history
+	for _, h := range stacks {
+		last, found := h.newestChange()
+		continues := last.Revert != nil && last.Revert.Undoes == c.undoes && last.Revert.To == c.to
+		switch {
+		case continues && last.complete:
+		case continues && h.index(last.Revert.Version) >= 0:
+			c.returns[h] = h.index(last.Revert.Version)
+		case c.to != "":
+			untouched = append(untouched, h)
+		case found && c.undoes != "" && last.ID() == c.undoes:
+			if err := c.undo(h); err != nil {
+				return err
+			}
+		}
+	}
+
+	if until, found := endOf(stacks, c.to); found {
+		for _, h := range untouched {
+			if err := c.asOf(h, until); err != nil {
+				return err
+			}
+		}
+	}
+	if len(c.returns) == 0 {
+		return alreadyReverted(stacks, changed, revert)
+	}
+	return nil
+}
+
+// returnTo gives each stack what it ran when a version ended.
+func (c *choice) returnTo(stacks []*history, name string) error {
+	c.to = versionNamed(stacks, name)
+	until, found := endOf(stacks, c.to)
+	if !found {
+		return unknownVersion(stacks, name)
+	}
+
+	for _, h := range stacks {
+		if err := c.asOf(h, until); err != nil {
+			return err
+		}
+	}
+
+	// The stacks run that version already. Its deploy changes nothing, and succeeds.
+	if len(c.returns) == 0 {
+		for _, h := range stacks {
+			if h.index(c.to) == 0 && h.etag != "" {
+				c.returns[h] = 0
+			}
+		}
+	}
+	if len(c.returns) == 0 {
+		return unknownVersion(stacks, name)
+	}
+	return nil
+}
+
+// asOf gives a stack the version that it ran at a time.
+func (c *choice) asOf(h *history, until time.Time) error {
+	at := slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return !v.Time.After(until) })
+	switch {
+	case h.Pruned != nil && h.Pruned.Time.Before(until), h.etag == "" && h.Pruned == nil:
+	case at == 0 && !h.overtaken && h.Partly == nil && h.Pruned == nil:
+	case at >= 0:
+		c.returns[h] = at
+	case h.modified.After(until), h.Pruned != nil:
+		return c.withoutVersion(h)
+	}
+	return nil
+}
+
+// versionNamed returns the ID of the version that the user means by its ID, or else that of the newest version with such a commit.
+func versionNamed(stacks []*history, name string) string {
+	var newest deployed.Version
+	for _, h := range stacks {
+		for _, v := range h.Versions {
+			if strings.EqualFold(v.ID(), name) {
+				return v.ID()
+			}
+			if len(name) >= minCommit && strings.HasPrefix(v.Commit, strings.ToLower(name)) && v.Time.After(newest.Time) {
+				newest = v
+			}
+		}
+	}
+	return newest.ID()
+}
+
+// endOf returns when the last of the stacks has got a version.
+func endOf(stacks []*history, version string) (end time.Time, found bool) {
+	for _, h := range stacks {
+		if at := h.index(version); at >= 0 && (!found || h.Versions[at].Time.After(end)) {
+			end = h.Versions[at].Time
+			found = true
+		}
+	}
+	return end, found
+}
+
+func (c *choice) reversal(h *history) runlog.Reversal {
+	return runlog.Reversal{Version: h.Versions[c.returns[h]].ID(), Undoes: c.undoes, To: c.to}
+}
