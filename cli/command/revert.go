@@ -32,7 +32,7 @@ type revertFlags struct {
 func newRevert(inv *invocation) *cobra.Command {
 	f := &revertFlags{}
 	cmd := &cobra.Command{
-		Use:   "revert STACK…",
+		Use:   "revert [STACK…]",
 		Short: "Return stacks to an earlier version",
 		Long: `Revert returns stacks to what they ran before their newest deploy. It needs neither the app nor its parameters,
 because each stack keeps its last ten versions. The stacks that this deploy did not change stay as they are.

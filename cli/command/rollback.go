@@ -127,6 +127,6 @@ func nothingToRollBack(streams *views.Streams, names []string, selected int, asJ
 		deploy = "the last deploy of each stack"
 	}
 	streams.Text("There is nothing to roll back in %s: %s succeeded or was rolled back.", strings.Join(names, ", "), deploy)
-	streams.Notice("To revert a deploy that has succeeded, run %s.", diag.Slipway("revert", names...))
+	streams.Notice("A revert goes back from a deploy that has succeeded. %s shows the versions.", diag.Slipway("revert", names...).Flags("--list"))
 	return nil
 }

@@ -22,7 +22,7 @@ func TestGCRemovesARecordWithItsAsset(t *testing.T) {
 	eachRecord(func(records assettrust.Records, name string, at assettrust.Place) error {
 		return records.Announce(t.Context(), at, assettrust.Entry{Publisher: "AIDAANN", Digest: name, Source: name})
 	})
-	a.collectLater("kept")
+	a.collectWithVersions("kept")
 	eachRecord(func(records assettrust.Records, name string, at assettrust.Place) error {
 		r, err := records.Read(t.Context(), at)
 		if (len(r.Entries) > 0) != (name == "kept") {

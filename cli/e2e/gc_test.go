@@ -3,6 +3,7 @@ package e2e
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -71,8 +74,29 @@ func (a assetApp) deploy(assets string, resources ...string) {
 	a.expectRun("deploy --yes --app @"+anyLoss, command.ExitDone)
 }
 
-// collectLater runs gc with the clock advanced by 40 days, and checks which assets remain. want lists them, sorted and separated by spaces.
+// dropVersions deletes the files of all versions, so that an asset stays only if something else needs it.
+func (k deployedProject) dropVersions() {
+	k.Helper()
+	k.withDirectAccess(func(p *local.Plane, _ *state.Record) error {
+		objects := p.States().Objects
+		files, err := objects.List(k.Context(), layout.Version.Prefix(), objectstore.Bounds{})
+		for _, file := range files {
+			err = errors.Join(err, objects.Delete(k.Context(), file.Key, objectstore.Condition{}))
+		}
+		return err
+	})
+}
+
+// collectLater is collectWithVersions for a stack without versions.
 func (a assetApp) collectLater(want string, says ...string) {
+	a.Helper()
+	a.dropVersions()
+	a.collectWithVersions(want, says...)
+}
+
+// collectWithVersions runs gc with the clock advanced by 40 days, and checks which assets remain. want lists them, sorted and separated
+// by spaces.
+func (a assetApp) collectWithVersions(want string, says ...string) {
 	a.Helper()
 	a.runInteractive(40, "", "gc --delete --yes", append(says, "assets deleted")...)
 	files, err := filepath.Glob(filepath.Join(a.dir, "local", "assets", "*", "*.sh"))
@@ -113,6 +137,22 @@ func TestGCKeepsTheAssetsOfTheLastDeploy(t *testing.T) {
 	a.collectLater("two")
 	a.expectRun("destroy --yes --app @", command.ExitDone)
 	a.collectLater("")
+}
+
+func TestGCKeepsTheAssetsOfListedVersions(t *testing.T) {
+	a := newAssetApp(t)
+	a.deploy("one unused", userOf("A", "one", ""))
+	a.deploy("two", userOf("A", "two", ""))
+	a.collectWithVersions("one two")
+	a.expectRun("revert App --dry-run", command.ExitDone)
+
+	for i := range deployed.MaxVersions {
+		a.deploy("two", userOf("A", "two", ""), strings.Replace(taken, `"v"`, fmt.Sprintf(`"v%d"`, i), 1))
+	}
+	a.collectWithVersions("two")
+
+	a.expectRun("destroy --yes --app @", command.ExitDone)
+	a.collectWithVersions("")
 }
 
 func TestGCKeepsTheAssetsOfRetainedResources(t *testing.T) {

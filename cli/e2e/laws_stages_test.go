@@ -168,6 +168,9 @@ func TestEachCommandTakesAStageOrNamesItsStacks(t *testing.T) {
 			if cmd.Name() != "export" { // It needs an unchanged app.
 				w.synthStages("Jobs", 60)
 			}
+			if cmd.Name() == "revert" { // It needs an earlier version.
+				w.expect(command.ExitDone, "deploy Dev/* --yes")
+			}
 
 			out := w.typeAndFollow(lineFor(cmd, "Dev", file)...)
 			switch {

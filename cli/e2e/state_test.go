@@ -79,6 +79,8 @@ func TestOldEventsAndRunsAreDeleted(t *testing.T) {
 	k.expectRun("gc --runs --delete --yes --json", command.ExitDone, `"runs": []`)
 	k.runInteractive(31, "n\n", "gc --runs --delete", "not approved")
 	// A run that stays also keeps the template from before it, to which its rollback would return.
+	k.runInteractive(31, "", "gc --runs", "Not needed: 13 runs and 0 uploaded")
+	k.dropVersions()
 	k.runInteractive(31, "y\n", "gc --runs --delete", "Deleted: 13 runs and 1 uploaded template")
 	k.runInteractive(31, "", "gc --runs", "Not needed: 0 runs and 0 uploaded")
 	k.write("App.json", deployedAppTemplate)

@@ -39,9 +39,6 @@ type File struct {
 	// Sealed has the encrypted values of the vault entries that Stack names, by their IDs.
 	Sealed []byte `json:"sealed,omitempty"`
 
-	// Assets are the object keys and image tags that the resources refer to.
-	Assets []string `json:"assets,omitempty"`
-
 	// Snapshots has the stack and its nested stacks, by name. Entries has their stateful and retained resources, by restore.ID.
 	Snapshots map[string]restore.Snapshot `json:"snapshots"`
 	Entries   map[string]*state.Resource  `json:"entries,omitempty"`
@@ -62,6 +59,15 @@ func NewFile(req request.Request, gen state.Generation) *File {
 	f.Stack.Restore = nil
 	f.Stack.Return = nil
 	return f
+}
+
+// KeepAssets forgets all assets but those that the resources refer to, so that the file keeps no others from gc.
+func (f *File) KeepAssets(names []string) {
+	used := collections.Set(names)
+	f.Stack.AssetNames = slices.DeleteFunc(slices.Clone(f.Stack.AssetNames), func(name string) bool { return !used[name] })
+	f.Stack.AssetUses = slices.DeleteFunc(slices.Clone(f.Stack.AssetUses), func(use request.AssetUse) bool {
+		return !used[cmp.Or(use.At.Key, use.At.Tag)]
+	})
 }
 
 // withLasting adds those options of a version's deploy that a revert needs too.

@@ -16,8 +16,10 @@ func refusal(code, summary, detail string, next ...any) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail}}.WithNext(next...)
 }
 
-func command(stacks ...*history) diag.Command {
-	return diag.Slipway("revert").On(collections.Map(stacks, func(h *history) addrs.StackRef { return h.StackRef })...)
+func command(stacks ...*history) diag.Command { return diag.Slipway("revert").On(refsOf(stacks)...) }
+
+func refsOf(stacks []*history) []addrs.StackRef {
+	return collections.Map(stacks, func(h *history) addrs.StackRef { return h.StackRef })
 }
 
 func unavailable(stack addrs.StackRef, v deployed.Version, why string) error {
@@ -33,7 +35,7 @@ func noEarlierVersion(h *history) error {
 
 func onlyAdded(c *choice) error {
 	return refusal(codes.VersionUnavailable, "stack "+c.added[0].Name+" has no earlier version", "the deploy to revert has created it",
-		"Nothing was changed. To remove the stack, run ", diag.Slipway("destroy").On(c.added[0].StackRef), ".")
+		"Nothing was changed. To remove what it has created, run ", diag.Slipway("destroy").On(refsOf(c.added)...), ".")
 }
 
 func (c *choice) notKept(h *history) error {

@@ -326,11 +326,8 @@ func (one *selected) neededAssets() []request.AssetUse {
 		}
 	}
 
-	f := one.files[0]
-	used := collections.Set(f.Assets)
-	return slices.DeleteFunc(slices.Clone(f.Stack.AssetUses), func(use request.AssetUse) bool {
-		name := cmp.Or(use.At.Key, use.At.Tag)
-		return inUse[name] || !used[name]
+	return slices.DeleteFunc(slices.Clone(one.files[0].Stack.AssetUses), func(use request.AssetUse) bool {
+		return inUse[cmp.Or(use.At.Key, use.At.Tag)]
 	})
 }
 

@@ -102,7 +102,10 @@ func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.R
 
 	gen := file.Generation()
 	f := revert.NewFile(req, gen)
-	f.Assets = assetname.Union(slices.Collect(maps.Values(file.Assets))...)
+	if file.Assets != nil { // The request of an earlier release does not say what refers to an asset.
+		f.KeepAssets(assetname.Union(slices.Collect(maps.Values(file.Assets))...))
+	}
+
 	f.Add(h.Stack.Name, saved, &gen)
 	for name, ws := range nested {
 		f.Add(name, ws.Persisted, ws.Generation)

@@ -87,5 +87,5 @@ func (d *deployment) warnOfNothingToRollBack() diag.Diagnostics {
 	stacks := collections.Map(d.req.Stacks, func(s request.Stack) addrs.StackRef { return s.StackRef })
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "there is nothing to roll back", Detail: "the last deploy of each stack succeeded or was rolled back",
-	}}.WithNext("To revert a deploy that has succeeded, run ", diag.Slipway("revert").On(stacks...), ".")
+	}}.WithNext("A revert goes back from a deploy that has succeeded. ", diag.Slipway("revert").On(stacks...).Flags("--list"), " shows the versions.")
 }
