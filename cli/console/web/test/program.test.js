@@ -106,6 +106,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
       imports: /Prod-Data:ExportsOutputRefOrders\w+\s+Prod-Data\s+eu-west-1/,
       drift: /in sync\s+Checked/,
       history: /2 created.*Archive old orders.*Add the checkout function/s,
+      versions: /Version\s+Deployed\s+Commit/i,
       template: /"NoEcho": true/,
     })) {
       await press(page, "ArrowRight");
