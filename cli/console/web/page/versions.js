@@ -20,7 +20,13 @@ export function Versions({ page: { details }, stack }) {
   return html`${record?.heldBy && html`<p class="notice idle">The <a href=${href({ run: record.heldBy })}>last revert</a> holds this stack. The next deploy that changes it needs consent.</p>`}
     ${table(
       ["Version", "Deployed", "Commit", "Note"],
-      versions.map((v) => [v.file, html`<a href=${href({ run: v.run })}><code>${idOf(v)}</code></a>`, when(Date.parse(v.time)), commit(v), note(v)]),
+      versions.map((v) => [
+        v.file,
+        html`<a href=${href({ run: v.run })}><code>${idOf(v)}</code></a>`,
+        when(Date.parse(v.time)),
+        commit(v),
+        note(v),
+      ]),
       "The stack has no such versions. Each deploy that changes an outermost stack makes one.",
     )}
     ${versions.length > 1 && html`<p class="section">To return to one, run <code>${command}</code>.</p>`}`;
