@@ -165,7 +165,8 @@ func (w *versionWalk) fail() {
 	w.writeJSON("app/B.json", template)
 
 	args := []string{"deploy", "--app", app, "B", "--exclusively", "--yes"}
-	if w.incomplete = w.rng.IntN(2) == 0; w.incomplete {
+	w.incomplete = w.rng.IntN(2) == 0
+	if w.incomplete {
 		args = append(args, "--no-rollback")
 	}
 	if code, _, _ := w.run(args...); code != command.ExitFailed {

@@ -125,7 +125,8 @@ func joinID(typeName, stored, source string, properties map[string]any) string {
 		return stored
 	}
 
-	if source = cmp.Or(source, sourceIn(typeName, properties)); source == "" {
+	source = cmp.Or(source, sourceIn(typeName, properties))
+	if source == "" {
 		return stored
 	}
 	return stored + "|" + source
