@@ -34,7 +34,10 @@ func (c *closing) startVersion(ctx context.Context) (wait func()) {
 		return func() {}
 	}
 
+	// The last steps go on changing the originals.
 	saved := workingstate.CopyRecord(c.ws.Record, h.Stack)
+	file := c.file
+
 	changed := h.Footprint.Operated || h.Counts.Changes() || h.Footprint.FoundETag == ""
 	made := runlog.NewVersion{Made: changed, Unchanged: !changed}
 	var failure error
@@ -46,7 +49,7 @@ func (c *closing) startVersion(ctx context.Context) (wait func()) {
 			made.Made = err == nil && record.NeedsVersion(h.Footprint.FoundETag)
 		}
 		if made.Made {
-			made.Content, failure = c.storeVersion(ctx, h, c.req, c.file, saved)
+			made.Content, failure = c.storeVersion(ctx, h, c.req, file, saved)
 		}
 	}()
 
