@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/console"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // consoleDocument is the JSON output of the console command.
@@ -78,9 +79,14 @@ func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []st
 		return refusal("port_unavailable", "the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
 	}
 	defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
+	format, err := state.ParseFormat(inv.Getenv(state.FormatVariable))
+	if err != nil {
+		return err
+	}
+
 	server := console.New(b.plane, console.Options{
 		Address: listener.Addr().String(), Place: consoleLocation(inv.global), AllowActions: f.Actions,
-		Caller: caller(inv.Getenv), Reader: b.diagnosisReader(nil), Complete: inv.mode.Complete,
+		Caller: caller(inv.Getenv), Reader: b.diagnosisReader(nil), Complete: inv.mode.Complete, StateFormat: format,
 		NextLink: func(link string) { fmt.Fprintln(inv.Streams.Err, "Opened. For another browser:", link) },
 	})
 	if err := announceConsole(inv, server.Link(runID), !f.NoOpen); err != nil {

@@ -63,6 +63,7 @@ func runRolloutRetry(ctx context.Context, inv *invocation, f *rolloutRetryFlags,
 type rolloutRevertFlags struct {
 	rolloutRunFlags
 	revert spec.Revert
+	dryRun bool
 }
 
 func newRolloutRevert(inv *invocation) *cobra.Command {
@@ -70,13 +71,11 @@ func newRolloutRevert(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revert ENVIRONMENT…",
 		Short: "Return environments to their previous version",
-		Long: `Revert deploys the version that an environment had before its current one, with that version's parameters. It does not run
-the app. The revert is a rollout of its own. It uses that version's retained resources and SSM values again. It waits for
-"slipway runs approve" if it may lose data, can't restore something, or discards a deploy that no rollout made.
-If such a deploy has overwritten the current version, the revert returns to that version. "slipway rollout list --versions"
-shows the versions.
+		Long: `Revert is "slipway revert" as a rollout of its own, which uses the roles of each environment and does not prompt. It
+reverts the newest deploy of the environment, also a hotfix, and holds its stacks. A repeated revert never goes further
+back. "slipway rollout list --versions" shows the versions for --to.
 
-To roll back a single failed deploy, use "slipway rollback".`,
+It waits for one "slipway runs approve" if it may lose data, is not exact, or discards a deploy that no rollout made.`,
 		Example: `  slipway rollout revert production --local
 
   # Choose the version, and read the plan first
@@ -96,6 +95,7 @@ To roll back a single failed deploy, use "slipway rollback".`,
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.revert.Review, "review", false, "wait for an approval of the plan in any case")
+		fs.BoolVar(&f.dryRun, "dry-run", false, "show the plan and stop")
 	})
 	f.registerWaiting(cmd)
 	jsonFlag(cmd, new(bool), "print one JSON document at the end")
@@ -103,6 +103,10 @@ To roll back a single failed deploy, use "slipway rollback".`,
 }
 
 func runRolloutRevert(ctx context.Context, inv *invocation, f *rolloutRevertFlags, args []string) (err error) {
+	if f.dryRun {
+		return runRevert(ctx, inv, &revertFlags{change: changeFlags{DryRun: true, JSON: inv.json}, to: f.revert.To}, args)
+	}
+
 	for _, name := range args {
 		if !slices.Contains(f.revert.Environments, name) {
 			f.revert.Environments = append(f.revert.Environments, name)

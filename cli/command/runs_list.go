@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -111,7 +111,7 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 
 	showsRequests := len(f.standings) == 0 || standing.NeedsApproval.Is(f.standings...)
 	showsRollouts := len(stacks) == 0 && f.resource == "" && !f.audit.given() && showsRequests && !f.JSON
-	rollouts := parallel.Start(func() ([]string, error) {
+	rollouts := parallel.Start(func() (map[string][]eventlog.Event, error) {
 		if !showsRollouts {
 			return nil, nil
 		}
@@ -146,15 +146,16 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 	}
 
 	waiting, _ := rollouts.Result()
-	for _, id := range waiting {
-		inv.Streams.Notice("Rollout %s waits for an approval. %s shows its plans.", id, diag.Slipway("runs show", id))
+	for _, id := range slices.Sorted(maps.Keys(waiting)) {
+		inv.Streams.WaitingRollout(id, waiting[id])
 	}
 	return nil
 }
 
-// findWaitingRollouts returns those of the newest rollouts that wait for an approval of their own, because no run shows that request. The
+// findWaitingRollouts returns the events of the newest rollouts that wait for an approval of their own, because no run shows that request. The
 // list of runs is useful without them, so a failed read is ignored.
-func findWaitingRollouts(ctx context.Context, b *backend) (waiting []string) {
+func findWaitingRollouts(ctx context.Context, b *backend) map[string][]eventlog.Event {
+	waiting := map[string][]eventlog.Event{}
 	log := eventlog.Log{Store: b.plane.Log()}
 	ids, _ := log.IDs(ctx)
 	ids = ids[:min(len(ids), defaultListedRuns)]
@@ -167,7 +168,7 @@ func findWaitingRollouts(ctx context.Context, b *backend) (waiting []string) {
 			continue
 		}
 		if eventlog.PendingOf(s) != nil {
-			waiting = append(waiting, ids[i])
+			waiting[ids[i]] = events[i]
 		}
 	}
 	return waiting

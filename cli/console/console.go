@@ -5,7 +5,8 @@
 // while a page is open. The tests in web/test drive the page in Chromium.
 //
 //   - home.go lists the stacks, and stack.go serves the page of one. Both join what package stackview reads of the bucket (view.go) with
-//     the headers of runs (activity.go), into a row for each stack (row.go, drift.go). stack_drift.go and stack_history.go serve two tabs.
+//     the headers of runs (activity.go), into a row for each stack (row.go, drift.go). stack_drift.go and stack_history.go serve two tabs,
+//     and revert.go the action of a third.
 //   - runs.go lists the runs. run.go and runtabs.go serve the page of one, changes.go its diff, and approval.go its approval.
 //   - rollouts.go serves rollouts, board.go the board, and plans.go orders the changes of a plan by their risk.
 //   - guard.go authenticates requests.
@@ -48,10 +49,12 @@ type Options struct {
 	Address string
 	// Place is the text with which the page tells the user where its data comes from.
 	Place string
-	// AllowActions lets the page approve, reject and cancel runs on behalf of Caller.
+	// AllowActions lets the page approve, reject and cancel runs, and revert stacks, on behalf of Caller.
 	AllowActions bool
 	Caller       string
 	Reader       diagnosis.Reader
+	// StateFormat is that of request.Options, for a revert.
+	StateFormat int
 	// Complete, if set, adds the flags of the user's mode to an advised command.
 	Complete func(diag.Command) diag.Command
 	// NextLink, if set, is called with a new sign-in link each time the previous one is used.
@@ -92,6 +95,8 @@ func New(p plane.Plane, o Options) *Server {
 		"GET /api/stack/terms":             s.searchTerms,
 		"GET /api/stack/template":          s.stackQueryHandler(stackview.Template),
 		"GET /api/stack/importers":         s.stackQueryHandler(stackview.Importers),
+		"POST /api/stack/revert/plan":      s.planRevert,
+		"POST /api/stack/revert":           s.revert,
 		"GET /api/runs/{id}/plan":          s.plan,
 		"GET /api/runs/{id}/approval":      s.approval,
 		"POST /api/runs/{id}/decision":     s.decideRun,

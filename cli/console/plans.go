@@ -47,6 +47,8 @@ type stepPlan struct {
 	Withheld  bool                    `json:"withheld,omitempty"`
 	Error     string                  `json:"error,omitempty"`
 	Stale     []string                `json:"stale,omitempty"`
+	// Losses has a clause for each change that needs consent.
+	Losses []string `json:"losses,omitempty"`
 	// Warnings include the stacks that can't be compared before the deploy.
 	Warnings []string `json:"warnings,omitempty"`
 	// Destructive lists the destructive changes, starting with those to stateful resources.
@@ -122,6 +124,11 @@ func byRisk(p spec.Plan, shown planview.Shown) stepPlan {
 		Error: p.Error, Stale: p.Stale, SourceURL: p.SourceURL, Running: runningOf(p.Running),
 	}
 	names := constructnames.OfPlans(p.Stacks...)
+	for _, l := range planrisk.Losses(p.Stacks) {
+		if !slices.Contains(out.Losses, l.Summary) {
+			out.Losses = append(out.Losses, l.Summary)
+		}
+	}
 	notCompared := planrisk.Of(p.Stacks).NotCompared
 	for _, n := range notCompared {
 		out.Warnings = append(out.Warnings, "The changes of "+names.Title(n.Stack)+" are not known before the deploy: "+n.Why)

@@ -3,6 +3,8 @@ package e2e
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -56,14 +58,21 @@ func TestARevertTakesAResourceBackFromANewerStack(t *testing.T) {
 	w.expect(0, "diff --fail")
 }
 
-func TestARevertAsksBeforeItLeavesDataThatWasInUse(t *testing.T) {
+func TestTheRevertOfAStageKeepsTheDataOfAnEarlierHotfixInUse(t *testing.T) {
 	const kept = `{"Resources": {"Files": {"Type": "AWS::S3::Bucket", "UpdateReplacePolicy": "Retain"}}`
 	w := newGroupWorld(t)
 	w.synth("Web", kept+"}")
 	w.release(0)
 	w.expect(0, "deploy --yes --recreate Files --force-stateful-recreation")
 	w.synth("Web", kept+`, "Outputs": {"V": {"Value": "2"}}}`)
-	w.release(1, append(w.live(), "which is in use")...)
+	inUse := w.expectOutput("state show Web --json")
+
+	w.release(1, "prod is back")
+
+	id := regexp.MustCompile(`"physicalId": "[^"]+"`)
+	if got, want := id.FindString(w.expectOutput("state show Web --json")), id.FindString(inUse); want == "" || got != want {
+		t.Errorf("the stack has %s, want %s", got, want)
+	}
 }
 
 func TestAnotherVariantIsNeverPruned(t *testing.T) {
@@ -109,4 +118,9 @@ func TestAPreviewOverwritesNothing(t *testing.T) {
 	w.expect(1, deployPullRequest, "would overwrite")
 	w.synth("Web-pr", `{"Resources": {"Logs": {"Type": "AWS::ApiGateway::Account"}}}`)
 	w.expect(0, deployPullRequest, "leaves AWS::ApiGateway::Account alone")
+}
+
+func (w groupWorld) expectOutput(line string) string {
+	out, _ := w.execute(strings.Fields(line)...)
+	return out
 }

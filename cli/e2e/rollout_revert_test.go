@@ -6,8 +6,12 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/command"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -87,23 +91,32 @@ func TestARevertIsStaleIfItsRetainedTableIsTakenAfterThePlan(t *testing.T) {
 
 func TestARevertToAVersionWithoutItsFactsNeedsApproval(t *testing.T) {
 	w := newReplacedTable(t)
-	// Rewrite the stack's version history in the format of release 0.3.0, by deleting the JSON keys that were added later.
-	objects, key := w.plane.States().Objects, layout.RolloutVersions.Key(w.at.account, "us-east-1", "B")
+
+	// Rewrite the stack's versions in the format of release 0.3.0, which had neither their resources nor their SSM values.
+	stack := addrs.StackRef{Account: w.at.account, Region: "us-east-1", Name: "B"}
+	records := deployed.Store{States: stackstate.New(w.plane.States(), nil)}
+	runs, err := records.Record(w.Context(), stack)
+	w.must(err)
+
+	objects := w.plane.States().Objects
+	key := layout.RolloutVersions.Key(stack.Account, stack.Region, stack.Name)
 	stored, err := objects.Get(w.Context(), key)
 	w.must(err)
 	var record jsonObject
 	w.must(json.Unmarshal(stored.Body, &record))
-	delete(record, "entries")
-	for _, version := range record["versions"].([]any) {
-		delete(version.(jsonObject), "stacks")
-		delete(version.(jsonObject), "rank")
-	}
+
+	target := record["deploy"].(jsonObject)["target"]
+	delete(record, "deploy")
+	record["versions"] = collections.Map(runs.Versions, func(v deployed.Version) jsonObject {
+		return jsonObject{"id": v.ID(), "target": target, "began": v.Time, "deployedAt": v.Time}
+	})
 	body, err := json.Marshal(record)
 	w.must(err)
 	_, err = objects.Put(w.Context(), key, body, objectstore.Condition{})
 	w.must(err)
+	w.must(objects.Delete(w.Context(), records.Key(stack), objectstore.Condition{}))
 
-	r := w.rollout("rollout", "revert", "prod", "--until-approval")
+	r := w.rollout("rollout", "revert", "prod", "--to", runs.Versions[1].ID(), "--until-approval")
 	for _, want := range []string{"B/Orders: it is created empty", "no record of the SSM parameter /setting"} {
 		if r.Status != eventlog.Waiting || !strings.Contains(r.Approval.Reason, want) {
 			w.broken("the revert is %s with the request %+v, which lacks %q", r.Status, r.Approval, want)

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -97,12 +98,13 @@ func TestARevertSaysThatTheEarlierVersionLacksAResource(t *testing.T) {
 	w := newGroupWorld(t)
 	w.synth("Web", templateWith(topic))
 	w.release(0)
+	first := regexp.MustCompile(`\d{18}`).FindString(w.expectOutput("revert Web --list"))
 	w.synth("Web", templateWith(topic, bucket))
 	w.expect(0, "deploy --yes")
 	w.synth("Web", templateWith(topic, bucket, `"Other": {"Type": "AWS::SNS::Topic"}`))
 	w.release(0)
 
-	out, _ := w.execute("rollout", "revert", "prod", "--until-approval")
+	out, _ := w.execute("rollout", "revert", "prod", "--to", first, "--until-approval")
 
 	const want = "Web.Files stops using AWS::S3::Bucket files, and the earlier version has no resource in its place"
 	if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {

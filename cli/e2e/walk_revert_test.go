@@ -207,9 +207,22 @@ func (w *revertWalk) rollOut(moves map[string]string) {
 		"environments": jsonObject{"prod": nil},
 		"steps":        []any{jsonObject{"type": "com.slipway.steps.deploy", "environment": "prod", "options": options}},
 	})
-	id := w.rollout("rollout", "run", flow, "--app", w.writeApp()).ID
+	r := w.rollout("rollout", "run", flow, "--app", w.writeApp(), "--until-approval")
+	if r.Status == eventlog.Waiting {
+		if !strings.Contains(r.Approval.Reason, "has been reverted") {
+			w.broken("the rollout asks: %s", r.Approval.Reason)
+		}
+		w.approve(r)
+	}
+
+	id := r.ID
 	w.versions[id] = revertVersion{app: maps.Clone(w.app), physical: w.current, live: w.live}
 	w.log = append(w.log, "that is version "+id)
+}
+
+func (w *revertWalk) approve(r views.RolloutDocument) {
+	w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
+	w.rollout("runs", "watch", r.ID)
 }
 
 // hotfix makes random edits to the app, and deploys them with `slipway deploy` instead of a rollout.
@@ -219,7 +232,16 @@ func (w *revertWalk) hotfix() {
 	for _, from := range slices.Sorted(maps.Keys(moves)) {
 		w.succeed("refactor", "--app", app, "--yes", "--move", from+"="+moves[from])
 	}
-	w.succeed("deploy", "--app", app, "--all", "--yes", "--force-stateful-recreation")
+
+	var listed []views.StackVersions
+	w.must(json.Unmarshal([]byte(w.succeed("revert", "--list", "--json")), &listed))
+	deploy := []string{"deploy", "--app", app, "--all", "--yes", "--force-stateful-recreation"}
+	for _, stack := range listed {
+		if stack.HeldBy != "" {
+			deploy = append(deploy, "--allow-change", "revert="+stack.HeldBy)
+		}
+	}
+	w.succeed(deploy...)
 }
 
 // remembered returns the IDs of the versions to which both of the app's initial stacks can still be reverted. It ignores the stack "Extra",
@@ -235,7 +257,7 @@ func (w *revertWalk) remembered() []string {
 	}
 	// Keep only the versions that both of the app's initial stacks can return to. Sort them in the order in which the test created them,
 	// because IDs from the same second don't sort by age.
-	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 })
+	ids := slices.DeleteFunc(slices.Collect(maps.Keys(count)), func(id string) bool { return count[id] < 2 || w.versions[id].app == nil })
 	position := func(id string) int { return slices.Index(w.log, "that is version "+id) }
 	slices.SortFunc(ids, func(a, b string) int { return position(a) - position(b) })
 	return ids
@@ -253,8 +275,7 @@ func (w *revertWalk) revert() {
 		asked = r.Approval.Reason
 		w.log = append(w.log, "it asks: "+asked)
 		asked = leavesTable.ReplaceAllString(asked, "")
-		w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
-		w.rollout("runs", "watch", r.ID)
+		w.approve(r)
 	}
 	account, _, err := w.plane.Identity(w.Context())
 	w.must(err)

@@ -96,6 +96,11 @@ func (v *Plain) print(ln line) {
 func (v *Plain) heartbeat(now time.Time) {
 	ended, total := v.p.counts()
 	flights := v.p.activeOps()
+	if len(flights) == 0 && v.p.awaits != "" {
+		_, _ = fmt.Fprintf(v.to, "%s  %s: still waiting for %s\n", now.UTC().Format(time.TimeOnly), Clean(v.title), v.p.awaits)
+		return
+	}
+
 	var names []string
 	for i, f := range flights {
 		if i == heartbeatNames {

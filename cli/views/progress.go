@@ -32,6 +32,8 @@ type progress struct {
 	// done records which attempts at each operation have ended. If an attempt's start event arrives after its end event, it is ignored.
 	done     map[opKey]int
 	failures []runlog.Event
+	// awaits says what the last event has begun to wait for, such as "an approval". It is "" after any other event.
+	awaits string
 	// stacks maps each stack that has not started yet to its number of operations, according to the plan that the user was shown.
 	stacks map[string]int
 	names  *addrs.Set
@@ -139,6 +141,10 @@ func revertsIn(e runlog.Event) (n int) {
 	return n
 }
 
+var awaited = map[runlog.EventType]string{
+	runlog.ApprovalRequested: "an approval", runlog.Queued: "its turn", runlog.WaitingForLock: "a lock",
+}
+
 // apply updates the status with one event and returns the line to print. ok is false if the event gets no line.
 func (p *progress) apply(e runlog.Event) (l line, ok bool) {
 	l, ok = p.take(e)
@@ -154,6 +160,10 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	r.total += revertsIn(e)
 	if p.hint != nil {
 		e.Message = p.hint(e.Message, e.Advised)
+	}
+
+	if e.Type != runlog.Warned {
+		p.awaits = awaited[e.Type]
 	}
 
 	switch e.Type {

@@ -89,7 +89,7 @@ func (s *Streams) stackVersions(stack StackVersions) {
 		s.Text("The later deploy %s is incomplete.", stack.Incomplete)
 	}
 	if stack.HeldBy != "" {
-		s.Text("The revert %s holds it.", stack.HeldBy)
+		s.Text("The revert %s holds it. A job that changes it needs --allow-change revert=%s.", stack.HeldBy, stack.HeldBy)
 	}
 
 	var rows [][]string

@@ -8,10 +8,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // runRow has the cells of a run in a list. A cell is "" if the run has no value for it.
@@ -77,6 +80,10 @@ func changesOf(e RunEntry) string {
 		return "see rollout " + id
 	}
 
+	if e.Standing == standing.NeedsApproval && e.Waiting != nil {
+		return requestLine(e.Waiting.Changes, cmp.Or(e.Audit, &runlog.Audit{}).Message)
+	}
+
 	var parts []string
 	for _, r := range e.Resources {
 		stack := cmp.Or(e.Stacks...)
@@ -106,4 +113,34 @@ func countsOf(result runlog.Result, counts runlog.Counts) string {
 		return ""
 	}
 	return CountsLine(counts)
+}
+
+// maxListedMessage limits the characters of a requester's message in a list.
+const maxListedMessage = 60
+
+// requestLine describes a request for approval by its changes and its requester's message.
+func requestLine(changes, message string) string {
+	if message == "" {
+		return changes
+	}
+	return texts.JoinNonEmpty(": ", changes, `"`+texts.Fit(strings.Join(strings.Fields(message), " "), maxListedMessage)+`"`)
+}
+
+// WaitingRollout says that a rollout waits for an approval of its own, and what the approver would agree to.
+func (s *Streams) WaitingRollout(id string, events []eventlog.Event) {
+	var plans []string
+	for _, e := range events {
+		switch e.Type {
+		case eventlog.Planned:
+			plans = append(plans, e.Data.Environment+" has "+e.Message)
+		case eventlog.RunStarted, eventlog.ApprovalDecided:
+			plans = nil
+		}
+	}
+
+	about := requestLine(texts.FirstFew(plans, maxListedStacks), events[0].Request)
+	if about != "" {
+		about = " (" + Clean(about) + ")"
+	}
+	s.Notice("Rollout %s waits for an approval%s. %s shows its plans.", id, about, diag.Slipway("runs show", id))
 }

@@ -5,9 +5,12 @@ import (
 	"errors"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	rollouts "github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -15,8 +18,7 @@ import (
 // also records which rollout each run belongs to, for the checks in raceoracle.go.
 type raceSite struct{ site }
 
-// Keep stores an app version, so that a later rollout can revert to it. It writes only the manifest, whose existence the engine checks
-// before a revert. The templates stay in the simulation's memory.
+// Keep stores an app version. It writes only the manifest. The templates stay in the simulation's memory.
 func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
 	body, err := rollouts.Documents.Encode(versions.Manifest{})
 	if err == nil {
@@ -31,7 +33,19 @@ func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
 func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work durable.Work, runID string) (request.Request, error) {
 	w := s.pl.w
 	w.noteRequest(w.race.racer(o.ID), work, runID)
-	return s.request(ctx, []*stack{w.race.racer(work.Version).app}, work, runID)
+	if !work.Returning {
+		return s.request(ctx, []*stack{w.race.racer(work.Version).app}, work, runID)
+	}
+
+	req, err := s.request(ctx, w.stacks, work, runID)
+	if err != nil {
+		return req, err
+	}
+
+	e := s.pl.engine(s.p)
+	kept := revert.Store{Records: deployed.Store{States: stackstate.New(e.States, e.Log)}, Vault: e.Vault}
+	err = kept.Complete(ctx, &req, work.Chosen)
+	return req, err
 }
 
 // Function returns a fake of the Lambda function that runs a smoke test after each deploy of a rollout. The fake fails if the simulation

@@ -140,6 +140,8 @@ type Revert struct {
 	Subject string `json:"subject,omitempty"`
 	// Undoes is the ID of the deploy that is reverted. It is empty if the caller has named the version.
 	Undoes string `json:"reverted,omitempty"`
+	// Switches is that of request.Return.
+	Switches []string `json:"switches,omitempty"`
 }
 
 // StackView is the redacted plan of one stack, as shown to users.

@@ -274,6 +274,7 @@ export interface StepPlan {
   withheld?: boolean;
   error?: string;
   stale?: string[];
+  losses?: string[];
   warnings?: string[];
   destructive?: Change[];
   permissions?: Permission[];
@@ -457,7 +458,7 @@ export interface StackDetails {
   exports?: Value[];
   imports?: Import[];
   notes?: string[];
-  record?: { heldBy?: string; versions?: Version[] };
+  record?: { heldBy?: string; partly?: object; versions?: Version[] };
 }
 
 /** One version of a stack. It is unavailable without `content`. */
@@ -470,6 +471,11 @@ export interface Version {
   subject?: string;
   content?: string;
   revert?: { version: string };
+}
+
+export interface RevertPlan {
+  run: string;
+  plan: StepPlan;
 }
 
 export interface StackPage extends Digested {

@@ -160,9 +160,9 @@ func (w *walk) readRuns() {
 		w.judgeHold(h, outcome)
 
 		switch outcome {
-		case versionRestored:
+		case versionRestored, revertSucceeded:
 			w.deployed[h.Stack] = h.Provenance.Commit
-		case deploySucceeded, deployUnchanged, revertSucceeded:
+		case deploySucceeded, deployUnchanged:
 			w.deployed[h.Stack] = w.header(h.Root).Audit.Commit
 		case cleanedUp, nothingDone, rolledBack:
 		default:
@@ -200,7 +200,7 @@ func (w *walk) outcomeOf(h runlog.Header) string {
 		return fmt.Sprintf("a %s ends as %s", h.Command, h.Result)
 	case succeeded && request.Cleanup:
 		return cleanedUp
-	case succeeded && h.Provenance.Reversal != nil:
+	case succeeded && h.Provenance.Reversal != nil && h.Provenance.Rollout == "":
 		return versionRestored
 	case succeeded && w.header(h.Root).Audit.Revert != nil:
 		return revertSucceeded

@@ -72,7 +72,7 @@ func (w *walk) judgeHold(h runlog.Header, outcome string) {
 		delete(w.held, h.Stack)
 	case h.Command != runlog.CommandDeploy || outcome == cleanedUp:
 	case h.Provenance.Reversal != nil:
-		w.held[h.Stack] = w.held[h.Stack] || (changed && outcome != rolledBack)
+		w.held[h.Stack] = w.held[h.Stack] || (changed && outcome != rolledBack && !h.Provenance.Reversal.Automatic)
 	case audit.Revert == nil:
 		named := slices.ContainsFunc(audit.AllowChange, func(value string) bool { return strings.HasPrefix(value, "revert=") })
 		if w.held[h.Stack] && changed && !named && len(audit.Reviews) == 0 {

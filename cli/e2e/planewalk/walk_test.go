@@ -120,7 +120,7 @@ type walk struct {
 	deployed    map[addrs.StackRef]string
 	runsRead    int
 	brokenRules map[rule]bool
-	// held has the stacks that `slipway revert` has changed, until a deploy of the app succeeds there.
+	// held has the stacks that a person's revert has changed, until a deploy of the app succeeds there.
 	held map[addrs.StackRef]bool
 	// seen counts the cases that the walk has met.
 	seen map[string]int

@@ -227,6 +227,7 @@ func (g *Grant) Request(ctx context.Context, s Submission, sub run.Submission, a
 }
 
 // RequestFrom is like Request, but takes the assembly as an argument instead of reading it from an upload. The run publishes no assets.
+// A revert has no assembly.
 func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submission, sub run.Submission, account string) (request.Request, error) {
 	a := g.a
 	a.runID = s.RunID
@@ -234,9 +235,13 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	sub.Commit = s.Commit
 	sub.Options.SkipAssets = true
 	a.startAudit(s.Caller, sub)
-	stacks, err := s.stacksIn(asm, sub.Command)
-	if err != nil {
-		return request.Request{}, err
+
+	stacks := s.describedStacks()
+	if asm != nil {
+		var err error
+		if stacks, err = s.stacksIn(asm, sub.Command); err != nil {
+			return request.Request{}, err
+		}
 	}
 	req, err := a.request(ctx, asm, stacks, sub, s.Region, s.Role)
 	return req, asRejection(err)

@@ -81,11 +81,11 @@ func (a *uploadAdmission) moveRights(req request.Request, stack addrs.StackRef) 
 func (p Policy) approvalsFor(req request.Request, ask Ask, plans []plan.StackView) []*Approval {
 	own := p.Approvals(ask)
 	moving := slices.ContainsFunc(plans, func(v plan.StackView) bool { return slices.ContainsFunc(v.Changes, plancheck.Moves) })
+	if req.Options.Revert != nil {
+		return p.approvalsForRevert(req, ask, plans, moving)
+	}
 	if !moving || req.Options.Group.Preview {
 		return dueFor(own, plans)
-	}
-	if req.Options.Revert != nil {
-		return own
 	}
 	if !slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.StackRef == ask.Stack }) {
 		own = nil

@@ -1,8 +1,14 @@
 package admission
 
 import (
+	"cmp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -26,6 +32,31 @@ func (a *uploadAdmission) admitRevert(req *request.Request, approvals map[addrs.
 
 	req.Moves.Rights = map[string]request.MoveRights{}
 	for stack, needed := range approvals {
-		req.Moves.Rights[stack.String()] = request.MoveRights{Approval: needed}
+		ofRefactor := toRequest(a.policy.approvalsOfRefactor(a.uploadKey.who, stack, a.admitter.Account)...)
+		req.Moves.Rights[stack.String()] = request.MoveRights{Approval: cmp.Or(needed, ofRefactor)}
 	}
+}
+
+func (p Policy) approvalsOfRefactor(who Who, stack addrs.StackRef, own string) []*Approval {
+	refactor := Ask{Who: who, Command: tasks.Refactor, Stack: stack, Own: own}
+	if _, no := p.ruleFor(refactor); no != nil {
+		return nil
+	}
+	return p.Approvals(refactor)
+}
+
+// approvalsForRevert is approvalsFor for a revert. A rollout that leaves its own question to the rules asks for their approval of any plan.
+func (p Policy) approvalsForRevert(req request.Request, ask Ask, plans []plan.StackView, moving bool) []*Approval {
+	own := p.Approvals(ask)
+	if moving {
+		return slices.Concat(own, p.approvalsOfRefactor(ask.Who, ask.Stack, ask.Own))
+	}
+
+	anyPlan := slices.ContainsFunc(req.Stacks, func(s request.Stack) bool {
+		return s.StackRef == ask.Stack && s.Approval != nil && approval.IsDue(*s.Approval, nil)
+	})
+	if due := dueFor(own, plans); len(due) > 0 || !anyPlan {
+		return due
+	}
+	return own
 }

@@ -74,7 +74,7 @@ func (s Site) LossApprover(ctx context.Context, o *spec.Order, w durable.Work, s
 	return durable.RolloutApprover, nil
 }
 
-// Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.
+// Request implements durable.Site. The conversion of a version uses the copy of the assembly that Keep stored, because the upload may have expired.
 func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (request.Request, error) {
 	req, err := s.request(ctx, o, w, runID)
 	if req.Audit != nil {
@@ -100,7 +100,10 @@ func (s Site) request(ctx context.Context, o *spec.Order, w durable.Work, runID 
 			TerminationProtection: t.Stack.TerminationProtection,
 		})
 	}
-	if !w.Returning {
+	if w.Returning {
+		return grant.RequestFrom(ctx, nil, sub, w.Submission, account)
+	}
+	if !w.Converting {
 		return grant.WithUploadsOf(o.Origin.FirstUpload).Request(ctx, sub, w.Submission, account)
 	}
 	dir, err := os.MkdirTemp("", "slipway-version-")

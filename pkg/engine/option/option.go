@@ -147,7 +147,7 @@ func KeyOfStep(name string) string {
 func ForRevert(given request.Options) request.Options {
 	kept := request.Options{
 		Revert: given.Revert, MoreSmallStacks: given.MoreSmallStacks, StateFormat: given.StateFormat, SkipLiveReads: given.SkipLiveReads,
-		Outline: given.Outline,
+		Outline: given.Outline, Lenient: given.Lenient, WaitForLock: given.WaitForLock,
 	}
 	for _, o := range Table {
 		if len(o.FlagsOf("revert")) > 0 {

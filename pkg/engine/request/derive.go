@@ -50,8 +50,9 @@ func (r Request) provenanceOf(s Stack) *runlog.Provenance {
 		p.Commit = s.Return.Commit
 		p.Subject = s.Return.Subject
 		p.SourceURL = s.Return.SourceURL
+		p.Version = s.Return.Rollout
 		p.Reversal = &s.Return.Reversal
-	case p.Revert:
+	case p.Revert: // Release 0.12.0 has stored the request.
 		p.SourceURL = r.OfRollout.SourceURL
 	}
 	return p

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -14,17 +15,19 @@ import (
 // minCommit is the shortest beginning of a commit that names a version.
 const minCommit = 7
 
-// history is what is known of one selected stack.
-type history struct {
+// History is what is known of one selected stack.
+type History struct {
 	addrs.StackRef
-	// Record is empty if the stack has none.
+	// Record is empty if the stack has none. A version without a File has been converted from those of release 0.12.0's rollouts.
 	deployed.Record
 
-	// etag is that of the stack's state, or "" if it has none. modified is when that was saved.
-	etag     string
-	modified time.Time
-	// overtaken is true if the stack has been deployed without its record, as by cdkd.
-	overtaken bool
+	// ETag is that of the stack's state, or "" if it has none. Modified is when that was saved.
+	ETag     string
+	Modified time.Time
+	// Unrecorded is true if the stack has been deployed without its record, as by cdkd.
+	Unrecorded bool
+	// InRollout is the environment that `slipway rollout revert` has named, for the advice of a refusal.
+	InRollout string
 }
 
 // change is the newest deploy that has changed a stack. One that the record lacks has only a time.
@@ -33,19 +36,25 @@ type change struct {
 	complete bool
 }
 
-func (h *history) newestChange() (change, bool) {
+func (h *History) newestChange() (change, bool) {
 	newest := h.Newest()
 	switch {
-	case h.overtaken && len(h.Versions) > 0:
-		return change{Source: deployed.Source{Time: h.modified}}, true
-	case newest == nil, h.etag == "" && h.Pruned == nil:
+	case h.Unrecorded && len(h.Versions) > 0:
+		return change{Source: deployed.Source{Time: h.Modified}}, true
+	case newest == nil, h.ETag == "" && h.Pruned == nil:
 		return change{}, false
 	}
 	return change{Source: *newest, complete: h.Pruned == nil && h.Partly == nil}, true
 }
 
-func (h *history) index(version string) int {
-	return slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return v.ID() == version })
+// Index returns the position of the newest version that a deploy has made or repeated, or -1.
+func (h *History) Index(id string) int {
+	return slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return v.Named(id) != nil })
+}
+
+// runsNewest reports whether the stack is as its newest version has left it.
+func (h *History) runsNewest() bool {
+	return len(h.Versions) > 0 && !h.Unrecorded && h.Partly == nil && h.Pruned == nil
 }
 
 // choice says which version each stack gets.
@@ -53,17 +62,17 @@ type choice struct {
 	// undoes and to are those of runlog.Reversal.
 	undoes, to string
 	// returns has the position of each returning stack's version in its record.
-	returns map[*history]int
+	returns map[*History]int
 	// added are the stacks that did not exist at that time. So are those in received, if a move has given them their first state. Only
 	// their resources show that.
-	added, received []*history
+	added, received []*History
 	// skipped are the IDs of the later deploys that were rolled back.
 	skipped []string
 }
 
 // choose decides which version each of the selected stacks gets. to is request.Revert.To. The error is diag.Diagnostics.
-func choose(stacks []*history, to string) (*choice, error) {
-	c := &choice{returns: map[*history]int{}}
+func choose(stacks []*History, to string) (*choice, error) {
+	c := &choice{returns: map[*History]int{}}
 	var err error
 	if to != "" {
 		err = c.returnTo(stacks, to)
@@ -74,9 +83,9 @@ func choose(stacks []*history, to string) (*choice, error) {
 }
 
 // undoNewest reverts the newest deploy that has changed one of the stacks. If that is a revert, it only finishes that.
-func (c *choice) undoNewest(stacks []*history) error {
+func (c *choice) undoNewest(stacks []*History) error {
 	var newest change
-	var changed *history
+	var changed *History
 	var recorded time.Time
 	for _, h := range stacks {
 		last, found := h.newestChange()
@@ -99,8 +108,8 @@ func (c *choice) undoNewest(stacks []*history) error {
 	c.undoes = newest.ID()
 	for _, h := range stacks {
 		for _, s := range h.RolledBack {
-			if s.Time.After(newest.Time) && !slices.Contains(c.skipped, s.Run) {
-				c.skipped = append(c.skipped, s.Run)
+			if s.Time.After(newest.Time) && s.ID() != c.undoes && !slices.Contains(c.skipped, s.ID()) {
+				c.skipped = append(c.skipped, s.ID())
 			}
 		}
 
@@ -116,7 +125,7 @@ func (c *choice) undoNewest(stacks []*history) error {
 }
 
 // undo gives a stack the version that it had before the deploy c.undoes.
-func (c *choice) undo(h *history) error {
+func (c *choice) undo(h *History) error {
 	earlier := 0
 	if len(h.Versions) > 0 && h.Versions[0].ID() == c.undoes {
 		earlier = 1
@@ -134,14 +143,14 @@ func (c *choice) undo(h *history) error {
 }
 
 // withoutVersion accepts a stack that has no version of the wanted time only if it may not have existed then.
-func (c *choice) withoutVersion(h *history) error {
+func (c *choice) withoutVersion(h *History) error {
 	oldest := deployed.Version{Source: *cmp.Or(h.Partly, &deployed.Source{}), First: h.Has == nil}
 	if len(h.Versions) > 0 {
 		oldest = h.Versions[len(h.Versions)-1]
 	}
 
 	switch {
-	case oldest.Created && h.etag == "":
+	case oldest.Created && h.ETag == "":
 	case oldest.Created:
 		c.added = append(c.added, h)
 	case oldest.First:
@@ -153,18 +162,18 @@ func (c *choice) withoutVersion(h *history) error {
 }
 
 // finish repeats a revert for the stacks that it has not completed. changed is one that it has changed.
-func (c *choice) finish(stacks []*history, revert change, changed *history) error {
+func (c *choice) finish(stacks []*History, revert change, changed *History) error {
 	c.undoes = revert.Revert.Undoes
 	c.to = revert.Revert.To
 
-	var untouched []*history
+	var untouched []*History
 	for _, h := range stacks {
 		last, found := h.newestChange()
 		continues := last.Revert != nil && last.Revert.Undoes == c.undoes && last.Revert.To == c.to
 		switch {
 		case continues && last.complete:
-		case continues && h.index(last.Revert.Version) >= 0:
-			c.returns[h] = h.index(last.Revert.Version)
+		case continues && h.Index(last.Revert.Version) >= 0:
+			c.returns[h] = h.Index(last.Revert.Version)
 		case c.to != "":
 			untouched = append(untouched, h)
 		case found && c.undoes != "" && last.ID() == c.undoes:
@@ -188,7 +197,7 @@ func (c *choice) finish(stacks []*history, revert change, changed *history) erro
 }
 
 // returnTo gives each stack what it ran when a version ended.
-func (c *choice) returnTo(stacks []*history, name string) error {
+func (c *choice) returnTo(stacks []*History, name string) error {
 	c.to = versionNamed(stacks, name)
 	until, found := endOf(stacks, c.to)
 	if !found {
@@ -204,7 +213,7 @@ func (c *choice) returnTo(stacks []*history, name string) error {
 	// The stacks run that version already. Its deploy changes nothing, and succeeds.
 	if len(c.returns) == 0 {
 		for _, h := range stacks {
-			if h.index(c.to) == 0 && h.etag != "" {
+			if h.Index(c.to) == 0 && h.ETag != "" {
 				c.returns[h] = 0
 			}
 		}
@@ -216,24 +225,28 @@ func (c *choice) returnTo(stacks []*history, name string) error {
 }
 
 // asOf gives a stack the version that it ran at a time.
-func (c *choice) asOf(h *history, until time.Time) error {
+func (c *choice) asOf(h *History, until time.Time) error {
 	at := slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return !v.Time.After(until) })
+	if own := h.Index(c.to); own >= 0 && h.Versions[own].File == "" { // The times of converted versions are not exact.
+		at = own
+	}
+
 	switch {
-	case h.Pruned != nil && h.Pruned.Time.Before(until), h.etag == "" && h.Pruned == nil:
-	case at == 0 && !h.overtaken && h.Partly == nil && h.Pruned == nil:
+	case h.Pruned != nil && h.Pruned.Time.Before(until), h.ETag == "" && h.Pruned == nil:
+	case at == 0 && h.runsNewest():
 	case at >= 0:
 		c.returns[h] = at
-	case h.modified.After(until), h.Pruned != nil:
+	case h.Modified.After(until), h.Pruned != nil:
 		return c.withoutVersion(h)
 	}
 	return nil
 }
 
 // versionNamed returns the ID of the version that the user means by its ID, or else that of the newest version with such a commit.
-func versionNamed(stacks []*history, name string) string {
-	var newest deployed.Version
+func versionNamed(stacks []*History, name string) string {
+	var newest deployed.Source
 	for _, h := range stacks {
-		for _, v := range h.Versions {
+		for _, v := range h.Deploys() {
 			if strings.EqualFold(v.ID(), name) {
 				return v.ID()
 			}
@@ -246,16 +259,24 @@ func versionNamed(stacks []*history, name string) string {
 }
 
 // endOf returns when the last of the stacks has got a version.
-func endOf(stacks []*history, version string) (end time.Time, found bool) {
+func endOf(stacks []*History, version string) (end time.Time, found bool) {
 	for _, h := range stacks {
-		if at := h.index(version); at >= 0 && (!found || h.Versions[at].Time.After(end)) {
-			end = h.Versions[at].Time
+		at := h.Index(version)
+		if at < 0 {
+			continue
+		}
+		if got := h.Versions[at].Named(version).Time; !found || got.After(end) {
+			end = got
 			found = true
 		}
 	}
 	return end, found
 }
 
-func (c *choice) reversal(h *history) runlog.Reversal {
-	return runlog.Reversal{Version: h.Versions[c.returns[h]].ID(), Undoes: c.undoes, To: c.to}
+// returnOf describes the version that a stack returns to.
+func (c *choice) returnOf(h *History) request.Return {
+	v := h.Versions[c.returns[h]]
+	return request.Return{
+		Reversal: runlog.Reversal{Version: v.ID(), Undoes: c.undoes, To: c.to}, Commit: v.Commit, Subject: v.Subject, SourceURL: v.SourceURL,
+	}
 }

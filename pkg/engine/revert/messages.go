@@ -16,10 +16,23 @@ func refusal(code, summary, detail string, next ...any) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail}}.WithNext(next...)
 }
 
-func command(stacks ...*history) diag.Command { return diag.Slipway("revert").On(refsOf(stacks)...) }
+func command(stacks ...*History) diag.Command {
+	if environment := stacks[0].InRollout; environment != "" {
+		return diag.Slipway("rollout revert", environment)
+	}
+	return diag.Slipway("revert").On(refsOf(stacks)...)
+}
 
-func refsOf(stacks []*history) []addrs.StackRef {
-	return collections.Map(stacks, func(h *history) addrs.StackRef { return h.StackRef })
+// listing returns the command that lists the versions of some stacks.
+func listing(stacks ...*History) diag.Command {
+	if stacks[0].InRollout != "" {
+		return diag.Slipway("rollout list").Flags("--versions")
+	}
+	return command(stacks...).Flags("--list")
+}
+
+func refsOf(stacks []*History) []addrs.StackRef {
+	return collections.Map(stacks, func(h *History) addrs.StackRef { return h.StackRef })
 }
 
 func unavailable(stack addrs.StackRef, v deployed.Version, why string) error {
@@ -27,10 +40,13 @@ func unavailable(stack addrs.StackRef, v deployed.Version, why string) error {
 		"Nothing was changed. Deploy that version's commit, or choose another version from ", diag.Slipway("revert").On(stack).Flags("--list"), ".")
 }
 
-func noEarlierVersion(h *history) error {
+func noEarlierVersion(h *History) error {
+	next := diag.Say("Nothing was changed. Deploy the earlier commit.")
+	if h.Environment != "" && h.InRollout == "" {
+		next = diag.Say(next, " To return to a rollout of 0.12.0, run ", diag.Slipway("rollout revert", h.Environment), ".")
+	}
 	return refusal(codes.VersionUnavailable, "stack "+h.Name+" has no earlier version",
-		"no earlier deploy has kept one, as those of cdkd, previews and Slipway 0.12.0 or earlier don't",
-		"Nothing was changed. Deploy the earlier commit.")
+		"no earlier deploy has kept one, as those of cdkd, previews and Slipway 0.12.0 or earlier don't", next)
 }
 
 func onlyAdded(c *choice) error {
@@ -38,24 +54,24 @@ func onlyAdded(c *choice) error {
 		"Nothing was changed. To remove what it has created, run ", diag.Slipway("destroy").On(refsOf(c.added)...), ".")
 }
 
-func (c *choice) notKept(h *history) error {
+func (c *choice) notKept(h *History) error {
 	if c.to == "" {
 		return noEarlierVersion(h)
 	}
 	return refusal(codes.VersionUnavailable, "it is not known what stack "+h.Name+" ran at version "+c.to, "its oldest version is newer",
-		"Nothing was changed. Leave that stack out, or choose a version from ", command(h).Flags("--list"), ".")
+		"Nothing was changed. Leave that stack out, or choose a version from ", listing(h), ".")
 }
 
-func unknownVersion(stacks []*history, name string) error {
+func unknownVersion(stacks []*History, name string) error {
 	return refusal("version_not_found", "none of the selected stacks has a version "+state.Printable(name),
-		"a stack lists the last ten successful deploys that have changed it", command(stacks...).Flags("--list"), " shows them.")
+		"a stack lists the last ten successful deploys that have changed it", listing(stacks...), " shows them.")
 }
 
 // alreadyReverted names the versions on both sides of a revert. changed is a stack that it has changed.
-func alreadyReverted(stacks []*history, changed *history, revert change) error {
-	stacks = slices.DeleteFunc(slices.Clone(stacks), func(h *history) bool { return len(h.Versions) == 0 })
+func alreadyReverted(stacks []*History, changed *History, revert change) error {
+	stacks = slices.DeleteFunc(slices.Clone(stacks), func(h *History) bool { return len(h.Versions) == 0 })
 	next := []any{"Nothing was changed."}
-	if at := changed.index(revert.Revert.Version); at >= 0 && at+1 < len(changed.Versions) {
+	if at := changed.Index(revert.Revert.Version); at >= 0 && at+1 < len(changed.Versions) {
 		next = append(next, " To go further back, run ", command(stacks...).Option("--to", changed.Versions[at+1].ID()), ".")
 	}
 	if revert.complete && len(changed.Versions) > 1 && changed.Versions[1].ID() != revert.Revert.Version {

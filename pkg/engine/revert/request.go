@@ -24,10 +24,13 @@ import (
 
 // selected is a stack that the caller has selected.
 type selected struct {
-	*history
+	*History
 	requested request.Stack
 	at        addrs.StateAddress
 	working   *workingstate.State
+
+	// converted is the stack's part of Chosen.Converted.
+	converted map[string]*File
 
 	// present describes the stack's state as the file of a version would, and family has that state. Both are nil until load has run.
 	present *File
@@ -37,17 +40,27 @@ type selected struct {
 }
 
 // Complete turns a request with Options.Revert and the selected stacks into the deploy of their earlier versions. It copies their secrets
-// into the run's vault, and changes nothing else. The error is diag.Diagnostics if the revert is refused.
-func (s Store) Complete(ctx context.Context, req *request.Request) error {
-	stacks, err := parallel.Map(req.Stacks, func(stack request.Stack) (*selected, error) { return s.observe(ctx, stack, req.CreatedAt) })
+// into the run's vault, and changes nothing else. chosen is nil unless a rollout has chosen the versions. The error is diag.Diagnostics
+// if the revert is refused.
+func (s Store) Complete(ctx context.Context, req *request.Request, chosen *Chosen) error {
+	stacks, err := parallel.Map(req.Stacks, func(stack request.Stack) (*selected, error) {
+		return s.observe(ctx, stack, req.CreatedAt, chosen)
+	})
 	if err != nil {
 		return err
 	}
 
-	c, err := choose(collections.Map(stacks, func(one *selected) *history { return one.history }), req.Options.Revert.To)
+	var c *choice
+	histories := collections.Map(stacks, func(one *selected) *History { return one.History })
+	if chosen != nil {
+		c, err = chosen.among(histories)
+	} else {
+		c, err = choose(histories, req.Options.Revert.To)
+	}
 	if err != nil {
 		return err
 	}
+
 	if err := parallel.Each(stacks, func(one *selected) error { return s.load(ctx, one, c) }); err != nil {
 		return err
 	}
@@ -56,8 +69,10 @@ func (s Store) Complete(ctx context.Context, req *request.Request) error {
 	}
 
 	match := matchOf(stacks)
-	if err := c.check(match); err != nil {
-		return err
+	if chosen == nil {
+		if err := c.check(match); err != nil {
+			return err
+		}
 	}
 
 	returning := inOrder(slices.DeleteFunc(stacks, func(one *selected) bool { return len(one.files) == 0 }))
@@ -70,6 +85,9 @@ func (s Store) Complete(ctx context.Context, req *request.Request) error {
 
 	describe(req, returning, c)
 	req.Moves.Prepared = collections.Map(match.Moves, Move.Task)
+	if chosen != nil {
+		chosen.describe(req, returning, match)
+	}
 	return nil
 }
 
@@ -90,14 +108,21 @@ func (c *choice) check(match Match) error {
 	return nil
 }
 
-// observe reads a stack's record, its state and its lock.
-func (s Store) observe(ctx context.Context, stack request.Stack, now time.Time) (*selected, error) {
+// observe reads a stack's state. Unless a rollout has chosen the versions, it also reads the stack's record and its lock.
+func (s Store) observe(ctx context.Context, stack request.Stack, now time.Time, chosen *Chosen) (*selected, error) {
 	files, err := s.Records.States.Find(ctx, stack.StackRef)
 	if err != nil {
 		return nil, err
 	}
 
-	one := &selected{history: &history{StackRef: stack.StackRef}, requested: stack, at: files.StateAddress}
+	one := &selected{History: &History{StackRef: stack.StackRef}, requested: stack, at: files.StateAddress}
+	if chosen != nil {
+		one.History = chosen.Histories[stack.StackRef]
+		one.converted = chosen.Converted[stack.StackRef]
+		one.working, err = workingstate.Load(files.AheadOfLoad(ctx), files)
+		return one, err
+	}
+
 	var record *deployed.Record
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
@@ -119,21 +144,21 @@ func (s Store) observe(ctx context.Context, stack request.Stack, now time.Time) 
 		return nil, err
 	}
 
-	one.etag = one.working.StateETag
+	one.ETag = one.working.StateETag
 	if saved := one.working.Persisted; saved != nil {
-		one.modified = time.UnixMilli(saved.LastModified)
+		one.Modified = time.UnixMilli(saved.LastModified)
 	}
 	if record != nil && !record.Expired(now) {
 		one.Record = *record
-		one.overtaken = record.Overtaken(one.etag, one.working.Inputs())
+		one.Unrecorded = record.Overtaken(one.ETag, one.working.Inputs())
 	}
 	return one, nil
 }
 
 // load reads the nested stacks of a stack that takes part in the revert, and the files of the versions that it returns to or crosses.
 func (s Store) load(ctx context.Context, one *selected, c *choice) error {
-	at, returns := c.returns[one.history]
-	if !returns && !slices.Contains(c.added, one.history) && !slices.Contains(c.received, one.history) {
+	at, returns := c.returns[one.History]
+	if !returns && !slices.Contains(c.added, one.History) && !slices.Contains(c.received, one.History) {
 		return nil
 	}
 
@@ -143,6 +168,13 @@ func (s Store) load(ctx context.Context, one *selected, c *choice) error {
 		reading.Go(func() error { return s.loadFiles(ctx, one, at) })
 	}
 	return reading.Wait()
+}
+
+func (s Store) fileOf(ctx context.Context, one *selected, v deployed.Version) (*File, error) {
+	if v.File == "" {
+		return one.converted[v.Version], nil
+	}
+	return s.get(ctx, one.StackRef, v)
 }
 
 func (s Store) loadFamily(ctx context.Context, one *selected) error {
@@ -170,8 +202,8 @@ func (s Store) loadFiles(ctx context.Context, one *selected, at int) error {
 	slices.Reverse(crossed)
 
 	files, err := parallel.Map(crossed, func(v deployed.Version) (*File, error) {
-		f, err := s.get(ctx, one.StackRef, v)
-		if _, refused := errors.AsType[diag.Diagnostics](err); refused && v.File != crossed[0].File {
+		f, err := s.fileOf(ctx, one, v)
+		if _, refused := errors.AsType[diag.Diagnostics](err); refused && v != crossed[0] {
 			return nil, nil // A later version only has newer entries of the same resources.
 		}
 		return f, err
@@ -194,7 +226,7 @@ func (s Store) addSourcesOfMoves(ctx context.Context, stacks []*selected, c *cho
 	}
 
 	for _, one := range stacks {
-		if one.present != nil || len(one.Versions) == 0 || one.StateETag == one.etag {
+		if one.present != nil || len(one.Versions) == 0 || one.Versions[0].File == "" || one.StateETag == one.ETag {
 			continue
 		}
 
@@ -206,7 +238,7 @@ func (s Store) addSourcesOfMoves(ctx context.Context, stacks []*selected, c *cho
 			continue
 		}
 
-		c.returns[one.history] = 0
+		c.returns[one.History] = 0
 		one.files = []*File{newest}
 		if err := s.loadFamily(ctx, one); err != nil {
 			return err
@@ -285,20 +317,22 @@ func idAmong(stacks []*selected, one *selected) string {
 
 // stackOf returns a returning stack as the request has it.
 func (s Store) stackOf(ctx context.Context, one *selected, c *choice, match Match, root string) (request.Stack, error) {
-	at := c.returns[one.history]
+	at := c.returns[one.History]
 	v := one.Versions[at]
 	f := one.files[0]
 
 	stack := one.requested
 	stack.DisplayName = f.DisplayName
 	stack.StackSubmitted = f.Stack
-	stack.ExpectedState = &one.etag
+	stack.ExpectedState = &one.ETag
 	stack.Restore = match.Specs[one.StackRef]
-	stack.Return = &request.Return{
-		Reversal: c.reversal(one.history), Commit: v.Commit, Subject: v.Subject, SourceURL: v.SourceURL,
-		Inexact: one.inexact(at), Assets: one.neededAssets(),
+	stack.Return = new(c.returnOf(one.History))
+	stack.Return.Inexact = one.inexact(at)
+	if v.File == "" { // The conversion has put the secrets into the run's vault, and does not know which assets the version has published.
+		return stack, s.restoreKeptSecrets(ctx, one, at, &stack, root)
 	}
 
+	stack.Return.Assets = one.neededAssets()
 	if err := s.unseal(ctx, one.StackRef, v, f, root, f.vaultEntries()); err != nil {
 		return stack, err
 	}
@@ -306,12 +340,12 @@ func (s Store) stackOf(ctx context.Context, one *selected, c *choice, match Matc
 }
 
 // inexact returns the clauses of request.Return.Inexact that follow from the record. at is the position of the stack's version.
-func (h *history) inexact(at int) (clauses []string) {
+func (h *History) inexact(at int) (clauses []string) {
 	overwrote := slices.ContainsFunc(h.Versions[:at], func(v deployed.Version) bool { return v.Overwrote })
-	if overwrote || h.overtaken || (h.Partly != nil && h.Partly.Overwrote) {
+	if overwrote || h.Unrecorded || (h.Partly != nil && h.Partly.Overwrote) {
 		clauses = append(clauses, "stack "+h.Name+" has had a later change without a version, such as a deploy by cdkd, and the revert discards it")
 	}
-	if h.etag == "" {
+	if h.ETag == "" {
 		clauses = append(clauses, "stack "+h.Name+" is created again, and belongs to no group until its next deploy")
 	}
 	return clauses
@@ -357,7 +391,7 @@ func (s Store) restoreKeptSecrets(ctx context.Context, one *selected, at int, st
 // findSecret copies the value of a NoEcho parameter with a digest from one of some versions, and returns its vault entry, or "".
 func (s Store) findSecret(ctx context.Context, one *selected, versions []deployed.Version, name, digest, root string) (string, error) {
 	for _, v := range versions {
-		f, err := s.get(ctx, one.StackRef, v)
+		f, err := s.fileOf(ctx, one, v)
 		if _, refused := errors.AsType[diag.Diagnostics](err); refused {
 			continue
 		}
@@ -377,7 +411,7 @@ func describe(req *request.Request, returning []*selected, c *choice) {
 	var newest deployed.Version
 	for _, one := range returning {
 		req.Options = withLasting(req.Options, one.files[0].Options)
-		if v := one.Versions[c.returns[one.history]]; !v.Time.Before(newest.Time) {
+		if v := one.Versions[c.returns[one.History]]; !v.Time.Before(newest.Time) {
 			newest = v
 			req.FirstStack = one.App
 		}

@@ -184,6 +184,7 @@ func movable(r *state.Resource) bool { return len(resourcetype.Of(r.ResourceType
 func lastEntries(stack addrs.StackRef, files []*File) (left []Left) {
 	last := map[string]*state.Resource{}
 	for i, f := range files[:len(files)-1] {
+		maps.Copy(last, f.Entries) // A converted version also has the entries that had left the stack before it.
 		next := files[i+1]
 		for name, snapshot := range f.Snapshots {
 			for logicalID, id := range snapshot.IDs {

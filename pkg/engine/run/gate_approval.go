@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -173,6 +174,9 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	reason := diag.Sayf("the admission policy demands an approval for %s; an approver can run %s until %s",
 		texts.FirstFew(names, maxNamedStacks), diag.Slipway("runs approve", h.RunID), expires)
 	why := runlog.Waiting{For: runlog.ForApproval, Reason: reason.Plain, Advised: reason.Advised, ApprovalUntil: asked.Expires}
+	if len(asked.Plans) > 0 {
+		why.Changes = plancheck.Summary(asked.Plans)
+	}
 	if len(asked.Reviews) > 0 { // Another reason is reported again, which notifies the remaining approvers.
 		approvers := collections.Map(asked.Reviews, audit.Reviewer)
 		why.Reason += "; so far it is approved by " + texts.FirstFew(approvers, maxNamedStacks)

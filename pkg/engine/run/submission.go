@@ -2,6 +2,7 @@ package run
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -26,6 +27,8 @@ type Submission struct {
 	CreatedBefore []plan.NewStore
 	// PreparedMoves becomes request.Moves.Prepared. Only a rollout sets it.
 	PreparedMoves []tasks.Move
+	// Chosen has the versions that a submission with Options.Revert returns to. Only a rollout sets it.
+	Chosen *revert.Chosen
 	// SourceURL is the address of the pull request or job that requests the run, where it is known.
 	SourceURL string
 	// Commit is the git commit of the app, where it is known.

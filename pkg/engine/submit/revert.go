@@ -35,7 +35,7 @@ func (d Desk) prepareRevert(ctx context.Context, asm *assembly.Assembly, selecte
 	}
 
 	versions := revert.Store{Records: deployed.Store{States: stackstate.New(d.Engine.States, d.Engine.Log)}, Vault: d.Engine.Vault}
-	if err := versions.Complete(ctx, &req); err != nil {
+	if err := versions.Complete(ctx, &req, sub.Chosen); err != nil {
 		return req, err
 	}
 	req.Audit.Stacks = audited(req.Stacks)

@@ -111,7 +111,7 @@ func TestTheBoardOfATeamAndOfAnAuditor(t *testing.T) {
 
 	webStaging := "[web-app] staging: " + third.id
 	webProduction := "[web-app] production: " + first + "; " + second.id + " was reverted; " +
-		third.id + " waits for an approval slipway runs approve " + third.launched[0].RunID
+		third.id + " waits for an approval slipway runs approve " + third.launched[0].RunID + "; is a revert, so the next deploy needs consent"
 	herStaging := "[hers] staging: " + hers.id
 	herProduction := "[hers] production:; " + hers.id + " was refused by a freeze"
 	coming := "the winter sale [web-app] [production] current=false"

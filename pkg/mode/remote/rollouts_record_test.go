@@ -75,7 +75,7 @@ func TestTheRecordOfARevertDescribesTheEarlierVersion(t *testing.T) {
 	want := records.Source{
 		Commit: "aaaaaaa", Subject: "Subject of aaaaaaa", SourceURL: "https://example.com/pull/aaaaaaa",
 		Run: has.Run, Rollout: revert.id, Version: good.id, Time: has.Time,
-		Revert: &runlog.Reversal{Version: good.id, To: good.id},
+		Revert: &runlog.Reversal{Version: good.id, Undoes: bad.id},
 	}
 	if !reflect.DeepEqual(has, want) {
 		t.Errorf("the stack has %+v, want %+v", has, want)

@@ -196,7 +196,7 @@ func TestARevertNeedsItsOwnCallersPermission(t *testing.T) {
 
 	revert := &spec.Revert{Environments: []string{"production"}}
 	s.policy(withRule(`"stacks":["web-*"],"accounts":["111111111111"]`))
-	for who, why := range map[string]string{mallory: "is for stack web-app", boss: "allows deploy", bob: "in account 222222222222"} {
+	for who, why := range map[string]string{mallory: "is for stack web-app", boss: "allows revert or deploy", bob: "in account 222222222222"} {
 		s.refused(s.retryOrRevert(who, nil, revert), why)
 	}
 

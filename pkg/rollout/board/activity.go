@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
@@ -58,9 +59,31 @@ func (r *reader) activities(f followed, columns []*column, newest bool) map[stri
 		if a.Frozen {
 			a.withhold("a freeze holds it back")
 		}
+		if !reverts && f.isStaleIn(name, columns) {
+			a.withhold("a later deploy has made it stale")
+		}
 		found[name] = a
 	}
 	return found
+}
+
+// isStaleIn reports whether a plain deploy has changed a stack that the rollout has yet to deploy in an environment, after it began.
+func (f followed) isStaleIn(environment string, columns []*column) bool {
+	own := slices.IndexFunc(f.Environments, func(e eventlog.Environment) bool { return e.Name == environment })
+	at := slices.IndexFunc(columns, func(c *column) bool { return c.name == environment })
+	if own < 0 || at < 0 {
+		return false
+	}
+
+	return slices.ContainsFunc(columns[at].deployed, func(s deployed.Stack) bool {
+		if s.Record == nil || !slices.Contains(f.Environments[own].Stacks, s.StackRef) {
+			return false
+		}
+
+		newest := s.Record.Newest()
+		reached := slices.ContainsFunc(s.Record.Deploys(), func(d deployed.Source) bool { return d.Rollout == f.ID })
+		return !reached && newest != nil && newest.Rollout == "" && newest.Revert == nil && newest.Time.After(f.summary.StartedAt)
+	})
 }
 
 // steps returns the steps that the rollout's first event lists.

@@ -240,7 +240,7 @@ func TestALaterDeployHidesTheLineOfAnEndedRollout(t *testing.T) {
 func TestAStackWithoutARecordHasItsNewestCompleteVersionUnconfirmed(t *testing.T) {
 	web := deployed.Describe(nil, observed("1", "web"))
 	in := spec.Target{Environment: "production"}
-	record := &versions.Record{Reverting: true, Versions: []versions.Version{
+	record := &versions.Record{Versions: []versions.Version{
 		{ID: "2", Commit: "c2", Target: in}, {ID: "1", Commit: "c1", Target: in, DeployedAt: now},
 	}}
 

@@ -27,6 +27,10 @@ func (r *reader) unconfirmed(s deployed.Stack) (versions.Version, bool) {
 }
 
 func originOf(s *deployed.Source) Origin {
+	if s.CommitOf != "" && s.Rollout != "" { // The rollout has never deployed that commit.
+		return Origin{Run: s.CommitOf, Commit: s.Commit, Subject: s.Subject}
+	}
+
 	o := Origin{Rollout: s.Rollout, Version: s.Version, Commit: s.Commit, Subject: s.Subject}
 	if s.Rollout == "" {
 		o.Run = s.Run

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -173,52 +174,72 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order, covered func(
 	o.Stacks = nil
 	o.Callback = ""
 	o.Settings = nil
-	all, err := e.observeRecords(ctx, func(r *versions.Record) bool {
-		return len(r.Versions) > 0 && slices.Contains(o.Revert.Environments, r.Versions[0].Target.Environment)
-	})
+	named := func(r *versions.Record) bool { return slices.Contains(o.Revert.Environments, r.Environment()) }
+	all, err := e.observeRecords(ctx, named)
 	if err != nil {
 		return err
 	}
-	for _, environment := range o.Revert.Environments {
+	if slices.ContainsFunc(o.Revert.Environments, func(name string) bool { return !hasEnvironment(all, name) }) { // It may name a Stage.
+		if all, err = e.observeRecords(ctx, func(r *versions.Record) bool { return r.Environment() != "" && covered(r.Stack) || named(r) }); err != nil {
+			return err
+		}
+	}
+
+	names := o.Revert.Environments
+	o.Revert.Environments = nil
+	for _, name := range names {
+		environment := versions.EnvironmentNamed(all, name)
+		if slices.Contains(o.Revert.Environments, environment) {
+			continue
+		}
+
 		stacks, err := versions.InEnvironment(all, environment, o.Revert.Stack, covered)
 		if err != nil {
 			return err
 		}
-		returns := versions.Restore(stacks, o.Revert.To)
-		why := "it does not remember the version " + o.Revert.To
-		if o.Revert.To == "" {
-			current, skipped := versions.SkipUntouched(stacks)
-			if err := e.refuseIfOpen(ctx, environment, skipped); err != nil {
-				return err
-			}
-
-			why = "no rollout has changed it"
-			if len(current) > 0 {
-				returns = versions.UndoSkipping(current, skipped)
-				why = "it remembers no version before " + versions.Latest(current)
-			}
+		r, err := e.returnOf(ctx, o, stacks)
+		if err != nil {
+			return err
 		}
-		if len(returns) == 0 {
-			return commandError("revert_refused", "the environment "+environment+" can't be reverted", why,
-				diag.Slipway("rollout list").Flags("--versions"), " shows the versions of each environment.")
-		}
-		o.Start.Returns = append(o.Start.Returns, returns...)
+		o.Revert.Environments = append(o.Revert.Environments, environment)
+		o.Start.Returns = append(o.Start.Returns, r)
 	}
 	if len(o.Start.Returns) == 0 {
 		return commandError("invalid_submission", "the revert names no environment", "", "")
 	}
-	for i := range o.Start.Returns {
-		if err := e.checkReturn(ctx, o, &o.Start.Returns[i]); err != nil {
-			return err
-		}
-	}
 	return nil
 }
 
-// refuseIfOpen refuses the revert of an environment if a rollout may still deploy one of the skipped versions to it. The revert would wait
+func hasEnvironment(stacks []versions.Observed, name string) bool {
+	return slices.ContainsFunc(stacks, func(s versions.Observed) bool { return s.Environment() == name })
+}
+
+// returnOf chooses the versions of one environment's stacks, and checks that the caller may deploy them.
+func (e *Engine) returnOf(ctx context.Context, o *spec.Order, stacks []versions.Observed) (spec.Return, error) {
+	environment := stacks[0].Environment()
+	if o.Revert.To == "" {
+		if err := e.refuseIfOpen(ctx, environment, versions.Pending(stacks)); err != nil {
+			return spec.Return{}, err
+		}
+	}
+
+	decision, err := revert.Decide(versions.Histories(stacks), o.Revert.To)
+	if why, refused := errors.AsType[diag.Diagnostics](err); refused {
+		why[0].Detail = why[0].Summary + ", because " + why[0].Detail
+		why[0].Summary = "the environment " + environment + " can't be reverted"
+		why[0].Code = "revert_refused"
+		return spec.Return{}, why
+	}
+
+	r := versions.ReturnOf(stacks, decision)
+	err = e.checkReturn(ctx, o, &r)
+	return r, err
+}
+
+// refuseIfOpen refuses the revert of an environment if a rollout may still deploy a version to it, which may be "". The revert would wait
 // behind that rollout, and then be stale.
-func (e *Engine) refuseIfOpen(ctx context.Context, environment string, skipped []string) error {
-	if len(skipped) == 0 {
+func (e *Engine) refuseIfOpen(ctx context.Context, environment, version string) error {
+	if version == "" {
 		return nil
 	}
 	open, err := e.openOrders(ctx)
@@ -227,7 +248,7 @@ func (e *Engine) refuseIfOpen(ctx context.Context, environment string, skipped [
 	}
 
 	for _, o := range open {
-		if !slices.Contains(skipped, o.Version()) {
+		if o.Version() != version {
 			continue
 		}
 		_, summary, err := e.loadLog(ctx, o.ID)
@@ -271,7 +292,7 @@ func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return)
 func started(o *spec.Order) eventlog.Event {
 	e := eventlog.Event{
 		Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, ByARN: o.Origin.CallerARN,
-		Steps: eventlog.Steps(o), Environments: eventlog.Environments(o),
+		Steps: eventlog.Steps(o), Environments: eventlog.Environments(o), Request: o.Origin.Message,
 	}
 	if o.Revert == nil && len(o.Stacks) > 0 {
 		e.Version = o.Version()

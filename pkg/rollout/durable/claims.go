@@ -1,12 +1,9 @@
 package durable
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -14,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -24,7 +22,7 @@ func (t *turn) claimAll(ctx context.Context, w Work, req request.Request, states
 		return "", err
 	}
 
-	claims, err := t.prepareClaims(ctx, w, req, states)
+	claims, err := t.prepareClaims(ctx, w, states)
 	if err != nil {
 		return "", err
 	}
@@ -60,7 +58,7 @@ type stackClaim struct {
 }
 
 // prepareClaims returns a claim for each target of w, in their order. states has the current state of each.
-func (t *turn) prepareClaims(ctx context.Context, w Work, req request.Request, states []observed) (_ []stackClaim, err error) {
+func (t *turn) prepareClaims(ctx context.Context, w Work, states []observed) (_ []stackClaim, err error) {
 	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && !t.order.Legacy
 	app := ""
 	if pushes {
@@ -74,38 +72,25 @@ func (t *turn) prepareClaims(ctx context.Context, w Work, req request.Request, s
 		indexes[i] = i
 	}
 
-	stacks := stacksByRef(req)
 	return parallel.Map(indexes, func(i int) (stackClaim, error) {
 		target := w.Targets[i]
 		now := states[i]
 		c := stackClaim{stack: target.Place}
-		before, err := t.stackTreeOf(ctx, target.Place, now)
-		if err != nil {
-			return c, err
-		}
-
 		switch {
 		case pushes:
-			c.push = func(r *versions.Record) error {
-				r.Observe(before.states(), t.order.Rank(), false)
-				changed, err := t.changed(ctx, r, now)
+			c.push = func(r *versions.Record) (err error) {
+				var stored *deployed.Record
+				if len(r.Versions) > 0 { // Only the versions of earlier releases need it.
+					stored, err = t.deployedRecord(ctx, r.Stack)
+				}
+
 				r.App = app
-				r.Push(versions.Version{
-					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Began: t.j.Pending.Since,
-					// A revert has its own reasons to ask, and release 0.6.0 would refuse a version that has a level.
-					Options: collections.Omit(w.StepOptions, option.RequireApproval),
-					Rank:    t.order.Rank(), Found: versions.WithData(before.states()),
-					Before: now.Content, Fingerprint: now.fingerprint, Overwrote: changed, Assets: cmp.Or(stacks[target.Place], &request.Stack{}).AssetNames,
-				})
+				options := collections.Omit(w.StepOptions, option.RequireApproval) // A revert has its own reasons to ask.
+				r.Claim(versions.Deploy{Version: w.Version, Rank: t.order.Rank(), Target: target, Options: options}, stored, now.summary())
 				return err
 			}
-		case w.Returning && !target.Stack.Removed:
-			c.push = func(r *versions.Record) error {
-				r.Observe(before.states(), t.order.Rank(), false)
-				changed, err := t.changed(ctx, r, now)
-				r.Reverting = !changed
-				return errors.Join(err, t.freshness().noteDiscarded(ctx, r, now))
-			}
+		case w.Returning:
+			c.push = func(r *versions.Record) error { return t.freshness().noteDiscarded(ctx, r, now) }
 		}
 		return c, nil
 	})

@@ -43,6 +43,14 @@ func (t *turn) judgeLosses(ctx context.Context, w Work, p stepPlan, plans []plan
 		return noQuestion, nil
 	}
 
+	why := planrisk.Refusal(losses)[0]
+	asks := aboutLoss
+	would := "would lose data"
+	if why.Code == codes.RevertHeld {
+		asks = aboutHold
+		would = "would change a reverted stack"
+	}
+
 	stacks := collections.Map(losses, func(l planrisk.StackLoss) addrs.StackRef {
 		l.Stack.Name = state.OutermostStack(l.Stack.Name)
 		return l.Stack
@@ -53,15 +61,10 @@ func (t *turn) judgeLosses(ctx context.Context, w Work, p stepPlan, plans []plan
 	case approver == RuleApprover:
 		return noQuestion, nil
 	case approver == RolloutApprover:
-		return aboutLoss, nil
+		return asks, nil
 	}
 
-	why := planrisk.Refusal(losses)[0]
 	advice, _ := stepAdvice(why.NextText())
-	would := "would lose data"
-	if why.Code == codes.RevertHeld {
-		would = "would change a reverted stack"
-	}
 	failed := spec.Failf(codes.DataLoss, "the deploy in %s %s, and no admission rule lets anybody approve the rollout: %s. %s %s",
 		w.Environment(), would, why.Detail, inPlace(advice, p.Stacks, p.Roles, t.Runs.Plane), spec.StartNew)
 	t.noteRefusal(refusal{Command: w.Command, Audit: t.auditOfWork(w), Why: whyRefused(failed)})
@@ -69,12 +72,14 @@ func (t *turn) judgeLosses(ctx context.Context, w Work, p stepPlan, plans []plan
 	return noQuestion, failed
 }
 
-// addConsent gives a job's request the consent that it has, and the stores that its step creates. A revert needs neither, because it has its
-// own reasons to ask.
+// addConsent gives a job's request the consent that it has, and the stores that its step creates.
 func (t *turn) addConsent(ctx context.Context, j job, req *request.Request) error {
 	p := cmp.Or(j.approved, j.reviewed)
-	if p == nil || j.work.Command != runlog.CommandDeploy || j.work.Returning {
+	if p == nil || j.work.Command != runlog.CommandDeploy {
 		return nil
+	}
+	if j.work.Returning {
+		return t.addRevertConsent(ctx, *p, req)
 	}
 
 	agreed := p.Reply != "" || !p.MarksLosses

@@ -189,7 +189,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	case h.Failure.HasCode(codes.DriftFound), h.Failure.HasCode(codes.DriftUnchecked):
 		return spec.Failf(codes.DriftFound, "in %s, %s. %s shows it, and can revert or accept it", j.work.Environment(), cause(h),
 			diag.Slipway("drift", "STACK"))
-	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged):
+	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged), h.Failure.HasCode(codes.RevertInexact):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
 		advice, changesFlow := t.adviceFor(j.work, h)

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -54,17 +55,6 @@ func actingFor(o *spec.Order, t spec.Target) acting.Acting {
 
 // Request implements Site.
 func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID string) (request.Request, error) {
-	dir, assets, err := s.fetch(ctx, o, w.Version)
-	if err != nil {
-		return request.Request{}, err
-	}
-	asm, err := assembly.Read(dir)
-	if err != nil {
-		return request.Request{}, diag.From(err)
-	}
-	if w.Returning {
-		asm.Missing = nil // The version has been deployed, so a return to it is not refused.
-	}
 	roles := map[string]*acting.Role{}
 	for _, t := range w.Targets {
 		if s.Accounts != nil && t.Role != "" {
@@ -73,14 +63,35 @@ func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID str
 	}
 	submitter := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: submit.Accounts{ByStack: roles}}
 	submitter.Account, submitter.Region = w.Home()
+	if w.Returning {
+		return submitter.Prepare(ctx, nil, collections.Map(w.Targets, describedStack), w.Submission)
+	}
+
+	dir, assets, err := s.fetch(ctx, o, w.Version)
+	if err != nil {
+		return request.Request{}, err
+	}
+	asm, err := assembly.Read(dir)
+	if err != nil {
+		return request.Request{}, diag.From(err)
+	}
+	if w.Converting {
+		asm.Missing = nil // The version has been deployed, so a return to it is not refused.
+	}
+
 	w.Options.SkipAssets = w.Options.SkipAssets || !assets
 	stacks := spec.Among(asm, w.Targets...)
 	for _, t := range w.Targets {
 		if t.Stack.Removed && len(spec.Among(asm, t)) == 0 {
-			stacks = append(stacks, &assembly.Stack{ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region})
+			stacks = append(stacks, describedStack(t))
 		}
 	}
 	return submitter.Prepare(ctx, asm, stacks, w.Submission)
+}
+
+// describedStack returns a stack without a template.
+func describedStack(t spec.Target) *assembly.Stack {
+	return &assembly.Stack{ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region}
 }
 
 // Alarms implements Site.

@@ -4,51 +4,54 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// outcome is what a deployment has done to one of its stacks.
-type outcome struct {
-	succeeded bool
-	// rolledBack is true if a rollback has reverted all that the deployment has done to the stack.
-	rolledBack bool
-}
-
-// outcomes returns the outcome of each stack that the deployment h has reached. Each stack has a child run of its own, so some stacks can
-// succeed even if the deployment fails.
-func (t *turn) outcomes(ctx context.Context, w Work, h runlog.Header) (map[addrs.StackRef]outcome, error) {
-	all := map[addrs.StackRef]outcome{}
+// succeededStacks returns the stacks that the deployment h has deployed. Each stack has a child run of its own, so some stacks can succeed
+// even if the deployment fails.
+func (t *turn) succeededStacks(ctx context.Context, w Work, h runlog.Header) (map[addrs.StackRef]bool, error) {
 	if wasSuperseded(h) {
-		return all, nil
+		return map[addrs.StackRef]bool{}, nil
 	}
 	if h.Result != runlog.ResultFailed {
-		for _, target := range w.Targets {
-			all[target.Place] = outcome{succeeded: true}
-		}
-		return all, nil
+		return collections.Set(stackRefsOf(w.Targets)), nil
 	}
 
 	children, err := t.childRuns(ctx, h.RunID)
-	if err != nil {
-		return nil, err
-	}
+	succeeded := map[addrs.StackRef]bool{}
 	for _, child := range children {
-		moved := child.Counts.Moved+child.Counts.MovedOut > 0 // A rollback does not revert moves.
-		o := outcome{
-			succeeded:  child.Result != "" && child.Result != runlog.ResultFailed,
-			rolledBack: child.Rollback == runlog.RollbackComplete && !moved,
+		// A stack has a second run if the deletion of its old resources was deferred.
+		other, found := succeeded[child.Stack]
+		succeeded[child.Stack] = child.Result != "" && child.Result != runlog.ResultFailed && (other || !found)
+	}
+	return succeeded, err
+}
+
+// hasMoved reports whether the current stage has moved resources in an environment.
+func (t *turn) hasMoved(ctx context.Context, environment string) (bool, error) {
+	for _, e := range runsOfCurrentStage(t.j.Events) {
+		if e.Data.Environment != environment {
+			continue
 		}
 
-		// A stack has a second run if the deletion of its old resources was deferred.
-		if other, found := all[child.Stack]; found {
-			o.succeeded = o.succeeded && other.succeeded
-			o.rolledBack = o.rolledBack && other.rolledBack
+		h, err := t.header(ctx, e.Run)
+		if err != nil || h.Command == tasks.Refactor {
+			return true, err
 		}
-		all[child.Stack] = o
+		if h.RunID == "" {
+			continue
+		}
+
+		children, err := t.childRuns(ctx, e.Run)
+		if err != nil || slices.ContainsFunc(children, func(child runlog.Header) bool { return child.Counts.Moved+child.Counts.MovedOut > 0 }) {
+			return true, err
+		}
 	}
-	return all, nil
+	return false, nil
 }
 
 // childRuns returns the headers of the child runs that the given run has started.

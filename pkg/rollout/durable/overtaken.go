@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -85,10 +84,9 @@ func (f freshness) newerClaimant(ctx context.Context, stacks []addrs.StackRef) (
 			return r.Rollout, nil
 		}
 
-		// A revert replaces the claim of the rollout that it reverts, but the record keeps that rollout's version.
-		all := r.All()
-		if i := slices.IndexFunc(all, func(v versions.Version) bool { return v.Rank > f.order.Rank() }); i >= 0 {
-			return all[i].ID, nil
+		// A revert replaces the claim of the rollout that it reverts, but the record keeps that rollout's step.
+		if last := r.LastDeploy(); last != nil && last.Rank > f.order.Rank() {
+			return last.Version, nil
 		}
 	}
 	return "", nil

@@ -295,6 +295,13 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p stepPlan) (spec.Plan, error) {
 	shown, err := e.show(ctx, p)
 	shown.SourceURL = o.Origin.SourceURL
+	if err == nil && p.Version != "" && !spec.ValidID(p.Version) { // A plain deploy has made the version.
+		if at := slices.IndexFunc(shown.Stacks, func(v plan.StackView) bool { return v.Revert != nil && v.Revert.Version == p.Version }); at >= 0 {
+			shown.Commit = shown.Stacks[at].Revert.Commit
+			shown.Subject = shown.Stacks[at].Revert.Subject
+		}
+		return shown, nil
+	}
 	if err == nil && p.Version != "" {
 		o, err = e.Order(ctx, p.Version)
 	}

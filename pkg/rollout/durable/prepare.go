@@ -8,7 +8,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -58,29 +57,21 @@ func (t *turn) nextOf(ctx context.Context, deploy job) (job, error) {
 
 func refactorKey(deploy job) string { return deploy.key + "\n" + string(tasks.Refactor) }
 
-// appliesMoves reports whether a deploy moves the resources of r itself, so that one approval covers the moves and the deploy. A stack that
-// only gives a resource back needs a refactor, because the deploy neither claims it nor checks its state.
-func (t *turn) appliesMoves(deploy job, r versions.Restoration) bool {
-	return deploy.work.Returning && len(r.Givers) == 0 && t.begun(refactorKey(deploy)) == nil
-}
-
 // refactorJob returns a job that moves resources to their new logical IDs or stacks before a deploy. It returns nil if the deploy needs no
 // such job, or if that is done.
 func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
-	if !deploy.work.Returning && len(deploy.work.Moves) == 0 {
-		return nil, nil
-	}
-	r, err := t.restoration(ctx, deploy.work)
-	if err != nil || t.appliesMoves(deploy, r) {
+	moves, err := t.pendingMoves(ctx, deploy.work)
+	if err != nil {
 		return nil, err
 	}
-	in := tasks.RefactorInput{Only: true, Moves: movesOf(r)}
-	deploy.work.Targets = slices.Concat(deploy.work.Targets, r.Givers)
+	in := tasks.RefactorInput{Only: true, Moves: moves}
 	task := &job{key: refactorKey(deploy), work: deploy.work.Refactor(in), approved: deploy.approved}
 	switch p := t.begun(task.key); {
 	case p != nil && p.Failure != nil:
 		return nil, p.Failure
 	case p != nil && p.Done, p == nil && len(in.Moves) == 0:
+		return nil, nil
+	case deploy.work.Returning && p.Run == "": // Release 0.12.0 has begun the job. The deploy moves the resources itself.
 		return nil, nil
 	}
 	return task, nil

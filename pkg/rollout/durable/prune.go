@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
-	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -89,11 +90,15 @@ func (t *turn) prune(ctx context.Context, p pendingPrune) error {
 
 // pinnedSpecs keeps a repeated deploy to the SSM values that the stage has tested.
 func (t *turn) pinnedSpecs(ctx context.Context, w Work) (map[addrs.StackRef]*restore.Spec, error) {
-	all, err := t.current(ctx, stackRefsOf(w.Targets))
+	all, err := parallel.Map(w.Targets, func(target spec.Target) (revert.Stack, error) {
+		tree, err := t.readStackTree(ctx, target.Place)
+		return revert.Stack{StackRef: target.Place, Family: tree.states(), Returns: true, Version: tree.snapshots()}, err
+	})
 	if err != nil {
 		return nil, err
 	}
-	specs := versions.Restoring(w.Version, all, nil).Specs
+
+	specs := revert.MatchResources(all, nil).Specs
 	for _, s := range specs {
 		s.Revert = false
 	}

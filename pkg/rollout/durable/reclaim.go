@@ -16,27 +16,12 @@ import (
 //
 // The wait has no cycle. It lasts only while the newer rollout has a run, and a run waits only for earlier runs and for its approval.
 
-// hasPendingClaim reports whether a newer rollout has claimed a stack directly after this one, and has not deployed its version.
-func (t *turn) hasPendingClaim(s versions.Observed) bool {
-	return s.Rank > t.order.Rank() && s.Index(t.order.Version()) == 1 && !s.Versions[0].Complete()
-}
+// hasNewerClaim reports whether a newer rollout has claimed a stack.
+func (t *turn) hasNewerClaim(s versions.Observed) bool { return s.Rank > t.order.Rank() }
 
-// withoutUnusedClaims returns the stacks of an environment as they were before a newer rollout claimed them. If there is no such claim, or
-// if a newer rollout has changed any of them, it returns them as they are, and false.
-func (t *turn) withoutUnusedClaims(stacks []versions.Observed) (_ []versions.Observed, found bool) {
-	before := slices.Clone(stacks)
-	for i, s := range stacks {
-		if s.Rank <= t.order.Rank() {
-			continue
-		}
-		unchanged, ok := versions.StillAt(s, t.order.Version())
-		if !ok || !t.hasPendingClaim(s) {
-			return stacks, false
-		}
-		before[i] = unchanged
-		found = true
-	}
-	return before, found
+// isTakenOver reports whether a newer rollout has claimed a stack, and has deployed to it.
+func (t *turn) isTakenOver(s versions.Observed) bool {
+	return t.hasNewerClaim(s) && s.TakenOver(t.order.Version())
 }
 
 // reclaim takes back the unused claims on the stacks that the revert of a stage is about to change. While a newer rollout may still use
@@ -48,28 +33,39 @@ func (t *turn) reclaim(ctx context.Context, r spec.Return) error {
 
 	var stacks []versions.Observed
 	for _, target := range r.Targets {
-		s, err := t.observeRecord(ctx, target.Place)
+		record, _, err := t.recordOf(ctx, target.Place)
 		if err != nil {
 			return err
 		}
-		if err := t.awaitNewerDeploy(ctx, r.Environment, s); err != nil {
+		if err := t.awaitNewerDeploy(ctx, r.Environment, versions.Observed{Record: *record}); err != nil {
+			return err
+		}
+
+		s, err := t.compare(ctx, record) // The runs of this record have ended, so their results are known.
+		if err != nil {
 			return err
 		}
 		stacks = append(stacks, s)
 	}
 
-	before, found := t.withoutUnusedClaims(stacks)
-	if !found {
+	if slices.ContainsFunc(stacks, t.isTakenOver) {
 		return nil
 	}
-	for i, seen := range stacks {
+	for _, seen := range stacks {
+		if !t.hasNewerClaim(seen) {
+			continue
+		}
+
 		err := t.updateRecord(ctx, seen.Stack, func(record *versions.Record) error {
 			if record.Rank != seen.Rank || !slices.Equal(record.Runs, seen.Runs) {
 				return pause(kindPark, pollInterval) // There is a further claim.
 			}
 			record.Rollout = t.order.ID
 			record.Rank = t.order.Rank()
-			record.Versions = before[i].Versions
+			if record.Deploy != nil {
+				record.Deploy.Version = t.order.Version()
+				record.Deploy.Rank = t.order.Rank()
+			}
 			return nil
 		})
 		if err != nil {
@@ -81,7 +77,7 @@ func (t *turn) reclaim(ctx context.Context, r spec.Return) error {
 
 // awaitNewerDeploy returns a *step until the result of a newer rollout's deploy of a stack is known.
 func (t *turn) awaitNewerDeploy(ctx context.Context, environment string, s versions.Observed) error {
-	if !t.hasPendingClaim(s) {
+	if !t.hasNewerClaim(s) || len(s.Runs) == 0 {
 		return nil
 	}
 
@@ -94,10 +90,13 @@ func (t *turn) awaitNewerDeploy(ctx context.Context, environment string, s versi
 		return err
 	}
 
-	// The newer rollout may be about to submit its run, or to record the result.
-	_, unchanged := versions.StillAt(s, t.order.Version())
-	unrecorded := open && unchanged && !s.Versions[0].Untouched
-	if len(running) == 0 && !unrecorded {
+	last, err := t.header(ctx, s.Runs[len(s.Runs)-1])
+	if err != nil {
+		return err
+	}
+
+	aboutToSubmit := open && last.RunID == ""
+	if len(running) == 0 && !aboutToSubmit {
 		return nil
 	}
 

@@ -3,8 +3,8 @@ package durable
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,10 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
-	"github.com/slipway-cdk/slipway/pkg/state/restore"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // retryTime is how long a rollout's cloud assembly and parameters are kept after the rollout ends, even if no stack's version record
@@ -28,12 +29,14 @@ func recordKey(stack addrs.StackRef) string {
 	return layout.RolloutVersions.Key(stack.Account, stack.Region, stack.Name)
 }
 
-// recordOf returns a stack's version record, which lists the versions that rollouts have deployed to it, and the record's ETag. The record
-// is empty if no rollout has worked on the stack.
+// recordOf returns the record of the claims on a stack, and its ETag. The record is empty if no rollout has worked on the stack.
 func (e *Engine) recordOf(ctx context.Context, stack addrs.StackRef) (*versions.Record, string, error) {
 	r, etag, err := read[versions.Record](ctx, e, recordKey(stack))
 	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
 }
+
+// errUnchanged is what the function of updateRecord returns if there is nothing to write.
+var errUnchanged = errors.New("the record is unchanged")
 
 // updateRecord modifies the version record of a stack with the given function. If another process writes the record first, updateRecord
 // retries with the new record.
@@ -42,6 +45,9 @@ func (e *Engine) updateRecord(ctx context.Context, stack addrs.StackRef, change 
 		r, etag, err := e.recordOf(ctx, stack)
 		if err == nil {
 			err = change(r)
+		}
+		if errors.Is(err, errUnchanged) {
+			return nil
 		}
 		if err != nil {
 			return err
@@ -65,8 +71,7 @@ func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
 	})
 }
 
-// observeRecords reads each stack's version record (the list of versions that rollouts have deployed to it). It returns those for which
-// wanted is true, each with the result of comparing it with the stack's current state.
+// observeRecords returns the records for which wanted is true, each with what its stack runs.
 func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Record) bool) ([]versions.Observed, error) {
 	all, err := e.records(ctx)
 	if err != nil {
@@ -85,41 +90,64 @@ func (e *Engine) observeRecord(ctx context.Context, stack addrs.StackRef) (versi
 	return e.compare(ctx, r)
 }
 
-// compare checks whether a stack's current state is still the one that the last rollout left, according to r. If the state can't be read,
-// the stack is treated as changed.
-func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Observed, error) {
-	now, err := e.observe(ctx, r.Stack)
-	if err != nil {
-		return versions.Observed{Record: *r, Changed: true}, unlessFailure(err)
-	}
-	if err := e.confirmReverting(ctx, r); err != nil {
-		return versions.Observed{}, err
-	}
-	changed, err := e.changed(ctx, r, now)
-	o := versions.Observed{Record: *r, Changed: changed, Content: now.Content}
-	if len(r.Versions) > 0 && r.Versions[0].Complete() && now.record != nil {
-		was, recorded := r.Versions[0].Stacks[r.Stack.Name]
-		o.Edited = recorded && !maps.Equal(was.IDs, restore.Take(now.record, nil).IDs)
-	}
-	return o, err
+func (e *Engine) observeStacks(ctx context.Context, stacks []addrs.StackRef) ([]versions.Observed, error) {
+	return parallel.Map(stacks, func(stack addrs.StackRef) (versions.Observed, error) { return e.observeRecord(ctx, stack) })
 }
 
-// confirmReverting applies versions.Record.ConfirmReverting. It reads nothing unless a revert was submitted and has not succeeded.
-func (e *Engine) confirmReverting(ctx context.Context, r *versions.Record) error {
-	if !r.Reverting {
-		return nil
+// compare adds what a stack runs and has run to its record. If the state can't be read, the stack is treated as changed.
+func (e *Engine) compare(ctx context.Context, r *versions.Record) (versions.Observed, error) {
+	// A run saves the state before the record, so a record that is read last is never the older one for long.
+	now, unread := e.observe(ctx, r.Stack)
+	if unlessFailure(unread) != nil {
+		return versions.Observed{}, unread
+	}
+	stored, err := e.deployedRecord(ctx, r.Stack)
+	if err != nil {
+		return versions.Observed{}, err
 	}
 
-	runs, err := deployed.Store{States: e.states()}.Find(ctx, r.Stack)
-	if err == nil {
-		r.ConfirmReverting(runs)
+	if unread != nil {
+		return r.Observe(stored, versions.State{ETag: "unknown"}), nil
 	}
-	return err
+	if now.writer != "" && (stored == nil || stored.StateETag != now.ETag) {
+		if stored, err = e.withUnrecordedRun(ctx, stored, now); err != nil {
+			return versions.Observed{}, err
+		}
+	}
+	return r.Observe(stored, now.summary()), nil
+}
+
+func (e *Engine) deployedRecord(ctx context.Context, stack addrs.StackRef) (*deployed.Record, error) {
+	stored, err := deployed.Store{States: e.states()}.Record(ctx, stack)
+	if stored != nil && stored.Expired(e.now()) {
+		return nil, err
+	}
+	return stored, err
+}
+
+// withUnrecordedRun adds the deploy of a rollout that has saved a stack's state and not its record, because it is running or has failed
+// to write that.
+func (e *Engine) withUnrecordedRun(ctx context.Context, stored *deployed.Record, now observed) (*deployed.Record, error) {
+	h, err := e.header(ctx, now.writer)
+	if err != nil || h.Command != runlog.CommandDeploy || h.Provenance == nil || h.Provenance.Rollout == "" {
+		return stored, err
+	}
+
+	r := cmp.Or(stored, &deployed.Record{})
+	recorded := slices.ContainsFunc(r.RolledBack, func(s deployed.Source) bool { return s.Run == h.Root }) || (r.Has != nil && r.Has.Run == h.Root)
+	ended := h.Status == runlog.StatusClosed
+	if recorded || (ended && (h.StateETag != now.ETag || h.Rollback == runlog.RollbackComplete)) {
+		return stored, nil
+	}
+
+	r.Partly = deployed.SourceOf(h)
+	r.Partly.Time = now.modified
+	return r, nil
 }
 
 // Versions returns the deployed versions of the stacks for which the callback returns true.
 func (e *Engine) Versions(ctx context.Context, visible func(addrs.StackRef) bool) ([]versions.Deployed, error) {
-	stacks, err := e.observeRecords(ctx, func(r *versions.Record) bool { return len(r.Versions) > 0 && visible(r.Stack) })
+	stacks, err := e.observeRecords(ctx, func(r *versions.Record) bool { return r.Environment() != "" && visible(r.Stack) })
 	return versions.Describe(stacks), err
 }
 
@@ -141,12 +169,15 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	remembered, err := parallel.Map(records, func(r *versions.Record) ([]versions.Version, error) { return e.forgetDestroyed(ctx, r, before) })
+	remembered, err := parallel.Map(records, func(r *versions.Record) (*versions.Record, error) { return e.forgetDestroyed(ctx, r, before) })
 	if err != nil {
 		return err
 	}
-	for _, v := range slices.Concat(remembered...) {
-		needed[v.ID] = true
+	for _, r := range remembered {
+		needed[cmp.Or(r.LastDeploy(), &versions.Deploy{}).Version] = true
+		for _, v := range r.All() {
+			needed[v.ID] = true
+		}
 	}
 	for _, id := range slices.DeleteFunc(old, func(id string) bool { return needed[id] }) {
 		infos, err := e.Runs.Objects.List(ctx, layout.RolloutFolder.Key(id), objectstore.Bounds{})
@@ -160,29 +191,28 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	return nil
 }
 
-// forgetDestroyed deletes r, the record of the versions that rollouts have deployed to a stack, if the stack was destroyed before the given
-// time. Otherwise it returns the versions that r lists, which are still needed.
-func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before time.Time) ([]versions.Version, error) {
-	if len(r.Versions) > 0 && r.Versions[0].Began.After(before) {
-		return r.All(), nil
+// forgetDestroyed deletes a stack's record if the stack was destroyed before the given time. It returns the record, or else an empty one.
+func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before time.Time) (*versions.Record, error) {
+	if len(r.Runs) > 0 && r.Runs[len(r.Runs)-1] > state.DeploymentRunID(before, 0) { // Run IDs sort by time.
+		return r, nil
 	}
 	files, err := e.states().Find(ctx, r.Stack)
 	if err != nil {
-		return r.All(), unlessFailure(unreadable(err))
+		return r, unlessFailure(unreadable(err))
 	}
 	if etag, err := files.ETag(ctx); err != nil || etag != "" {
-		return r.All(), err
+		return r, err
 	}
 	if last, err := e.lastRun(ctx, r.Stack); err != nil || last.RunID != "" && (last.FinishedAt.IsZero() || last.FinishedAt.After(before)) {
-		return r.All(), err
+		return r, err
 	}
 	now, etag, err := e.recordOf(ctx, r.Stack)
 	if err == nil && now.Rank == r.Rank && etag != "" {
 		if err = e.Runs.Objects.Delete(ctx, recordKey(r.Stack), objectstore.Condition{IfMatch: etag}); err == nil {
-			return nil, nil
+			return &versions.Record{}, nil
 		}
 	}
-	return now.All(), err
+	return now, err
 }
 
 // openVersions returns the IDs of the app versions that unfinished rollouts are deploying.
@@ -228,30 +258,6 @@ func (t *turn) appOf(ctx context.Context, environment string) (string, error) {
 		app = min(app, cmp.Or(r.App, app))
 	}
 	return app, nil
-}
-
-// forgetRepeated removes duplicate versions after a successful rollout. If the rollout deployed the same thing as the previous version to
-// every stack of an environment, the previous version is dropped from those stacks' histories. This is not done after a failed rollout,
-// because its revert would then restore an even older version.
-func (t *turn) forgetRepeated(ctx context.Context) error {
-	for _, environment := range collections.SortUnique(collections.Map(t.order.Targets(), func(target spec.Target) string { return target.Environment })) {
-		records, err := t.recordsIn(ctx, environment)
-		if err != nil {
-			return err
-		}
-		if len(records) == 0 {
-			continue
-		}
-		previous := records[0].Repeats()
-		if previous == "" || slices.ContainsFunc(records, func(r *versions.Record) bool { return r.Index(t.order.Version()) != 0 || r.Repeats() != previous }) {
-			continue
-		}
-		stacks := collections.Map(records, func(r *versions.Record) addrs.StackRef { return r.Stack })
-		if err := t.updateRecords(ctx, stacks, func(r *versions.Record) { r.ForgetRepeated(previous) }); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // updateRecords applies a change to the records of several stacks. It calls change concurrently.

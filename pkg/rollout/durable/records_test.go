@@ -29,7 +29,7 @@ func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
 		keep("new")
 		for id, name := range map[string]string{"remembered": contested.Name, "destroyed": "Gone"} {
 			stack := addrs.StackRef{Account: contested.Account, Region: contested.Region, Name: name}
-			w.must(w.engine.updateRecords(ctx, []addrs.StackRef{stack}, func(r *versions.Record) { r.Push(versions.Version{ID: id}) }))
+			w.must(w.engine.updateRecords(ctx, []addrs.StackRef{stack}, func(r *versions.Record) { r.Versions = []versions.Version{{ID: id}} }))
 		}
 		_, late := write(ctx, w.engine, stopKey("ended-lately"), &spec.Failure{}, "")
 		_, order := write(ctx, w.engine, orderKey("retry"), &spec.Order{Start: spec.Start{Version: "retried"}}, "")

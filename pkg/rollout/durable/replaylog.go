@@ -142,6 +142,8 @@ type stepPlan struct {
 	Judged bool `json:"judged,omitempty"`
 	// MarksLosses is false for a plan of release 0.11.0 or earlier, whose step did not ask about a loss.
 	MarksLosses bool `json:"marksLosses,omitempty"`
+	// ByRule has the stacks whose revert needs an approval, if the rollout leaves that to an admission rule.
+	ByRule []addrs.StackRef `json:"byRule,omitempty"`
 	// Stacks are the step's stacks.
 	Stacks []addrs.StackRef `json:"stacks"`
 	// Roles has the role of each account that an advised command has to name.

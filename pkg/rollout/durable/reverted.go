@@ -2,13 +2,14 @@ package durable
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 )
 
 // revertedBefore returns a sentence for each environment that this rollout has deployed to, and that has since been reverted. It considers
@@ -18,15 +19,23 @@ func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []i
 		return nil, nil
 	}
 	deployed := slices.DeleteFunc(o.Targets(), func(t spec.Target) bool { return !o.DeploysBefore(position, t) || o.DeploysFrom(position, t) })
-	found, err := parallel.Map(deployed, func(t spec.Target) (string, error) {
-		r, _, err := e.recordOf(ctx, t.Place)
-		if err != nil || !r.HasLeft(o.Version()) {
-			return "", err
+	stacks, err := e.observeStacks(ctx, stackRefsOf(deployed))
+	if err != nil {
+		return nil, err
+	}
+
+	byEnvironment := map[string][]versions.Observed{}
+	for i, t := range deployed {
+		byEnvironment[t.Environment] = append(byEnvironment[t.Environment], stacks[i])
+	}
+
+	var found []string
+	for _, environment := range slices.Sorted(maps.Keys(byEnvironment)) {
+		if versions.HasLeft(byEnvironment[environment], o.Version()) {
+			found = append(found, environment+" has been reverted from this version since it was deployed there.")
 		}
-		return t.Environment + " has been reverted from this version since it was deployed there.", nil
-	})
-	slices.Sort(found)
-	return slices.DeleteFunc(slices.Compact(found), func(sentence string) bool { return sentence == "" }), err
+	}
+	return found, nil
 }
 
 // revertedBeforeApproval returns a sentence for each environment that this rollout deployed to before an approval request, and that has

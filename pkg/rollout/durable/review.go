@@ -101,6 +101,7 @@ const (
 	noQuestion question = iota
 	aboutLevel
 	aboutLoss
+	aboutHold
 )
 
 // reasonOf tells the approver why a step waits in each of some environments.
@@ -111,6 +112,9 @@ func reasonOf(w Work, environments map[question][]string) string {
 	}
 	if names := environments[aboutLoss]; len(names) > 0 {
 		sentences = append(sentences, fmt.Sprintf("The %s in %s would lose data.", w.Command, strings.Join(names, ", ")))
+	}
+	if names := environments[aboutHold]; len(names) > 0 {
+		sentences = append(sentences, fmt.Sprintf("The %s in %s would change a stack that has been reverted.", w.Command, strings.Join(names, ", ")))
 	}
 	return strings.Join(sentences, " ")
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -112,7 +111,7 @@ func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 		if !j.work.Changes() {
 			return t.observe(ctx, target.Place)
 		}
-		if j.work.Returning && target.Stack.Removed { // The plan lacks a newer stack that gives a resource back.
+		if j.approved != nil && j.work.Returning && !slices.Contains(j.approved.Stacks, target.Place) { // 0.12.0 did not plan a newer stack.
 			return t.freshness().check(ctx, target.Place, nil)
 		}
 		return t.freshness().check(ctx, target.Place, j.approved)
@@ -142,7 +141,9 @@ func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observe
 	seen := map[string]string{}
 	for i := range req.Stacks {
 		s := &req.Stacks[i]
-		s.Restore = specs[s.StackRef]
+		if !j.work.Returning {
+			s.Restore = specs[s.StackRef]
+		}
 		// The run fails if the stack's state no longer has the expected ETag. If submitting this run is being retried, expect the ETag that
 		// the first attempt saw, not the current one. The first attempt may already have stored the request with that ETag.
 		if was, known := p.States[s.String()]; known {
@@ -190,17 +191,13 @@ func (t *turn) checkNotFrozen(ctx context.Context, req request.Request) error {
 // request builds the request that starts the run for w. The parameter values are those that were stored with the app version that w
 // deploys.
 func (t *turn) request(ctx context.Context, w Work, runID string) (request.Request, error) {
-	secrets, err := t.parameters(ctx, w.Version)
-	if err != nil {
-		return request.Request{}, unavailable(w.Version, err)
+	if w.Returning {
+		return t.requestOfReturn(ctx, w, runID)
 	}
-	w.Parameters = secrets.Parameters[w.Environment()]
-	req, err := t.Site.Request(ctx, t.order, w, runID)
-	if codes.InError(err, codes.NotAdmitted) {
-		return req, asFailure(codes.NotAllowed, err)
-	}
+
+	req, err := t.requestFromAssembly(ctx, w, runID)
 	if err != nil {
-		return req, asFailure("run_failed", unavailable(w.Version, err))
+		return req, err
 	}
 	stacks := stacksByRef(req)
 	places := collections.Set(stackRefsOf(w.Targets))
@@ -214,14 +211,13 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (request.Reque
 		if slices.Contains(req.Skipped, target.Place) {
 			continue
 		}
-		if s != nil && s.Part.Emptied && s.Part.Pruned && !w.Returning { // A revert would need the stack.
+		if s != nil && s.Part.Emptied && s.Part.Pruned { // A revert would need the stack.
 			return req, spec.Failf("step_invalid", "stack %s has no resources any more: leave it out of the deploy step, and remove it with a destroy step", s.Name)
 		}
 		if s == nil || hasOthers {
 			return req, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", target.Place.Name)
 		}
-		s.Inherits = cmp.Or(w.Inherits[target.Place.String()], s.Inherits)
-		if w.Command == runlog.CommandDeploy && !w.Returning {
+		if w.Command == runlog.CommandDeploy {
 			for _, id := range s.DependsOn {
 				if err := t.checkDependency(ctx, w, target, byStackID[id]); err != nil {
 					return req, err
@@ -231,21 +227,32 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (request.Reque
 	}
 	if req.Audit != nil {
 		req.Audit.Rollout = t.order.ID
-		req.Audit.Revert = t.auditOfRevert(w)
 	}
-	req.OfRollout, err = t.describeVersion(ctx, w)
-	return req, err
+	req.OfRollout = request.OfRollout{Version: w.Version, Environment: w.Environment()}
+	return req, nil
 }
 
-// describeVersion returns what the stacks' records are to say about the version that w deploys.
-func (t *turn) describeVersion(ctx context.Context, w Work) (_ request.OfRollout, err error) {
-	source := t.order
-	if w.Returning {
-		if source, err = t.Order(ctx, w.Version); err != nil {
-			return request.OfRollout{}, asFailure(codes.VersionUnavailable, err)
+func (t *turn) requestFromAssembly(ctx context.Context, w Work, runID string) (request.Request, error) {
+	secrets, err := t.parameters(ctx, w.Version)
+	if err != nil {
+		return request.Request{}, unavailable(w.Version, err)
+	}
+
+	w.Parameters = secrets.Parameters[w.Environment()]
+	return t.requestFromSite(ctx, w, runID)
+}
+
+func (t *turn) requestFromSite(ctx context.Context, w Work, runID string) (request.Request, error) {
+	req, err := t.Site.Request(ctx, t.order, w, runID)
+	for _, code := range []string{codes.VersionUnavailable, "version_not_found"} {
+		if codes.InError(err, code) {
+			return req, asFailure(codes.VersionUnavailable, err)
 		}
 	}
-	return request.OfRollout{Version: w.Version, SourceURL: audit.SourceURL(source.Origin.SourceURL), Environment: w.Environment()}, nil
+	if codes.InError(err, codes.NotAdmitted) {
+		return req, asFailure(codes.NotAllowed, err)
+	}
+	return req, asFailure("run_failed", unavailable(w.Version, err))
 }
 
 // stacksByRef indexes the stacks of a request by StackRef. The values point into req.Stacks.
@@ -277,27 +284,25 @@ func unavailable(version string, err error) error {
 	return err
 }
 
-// recordResult stores the result of a finished run in each stack's version record (the list of versions that rollouts have deployed to it).
-// If no approver has seen the run's plan, recordResult also emits the plan's warnings as events.
+// recordResult notes which stacks a finished run has deployed. If no approver has seen the run's plan, it also emits the plan's warnings
+// as events.
 func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.Header) error {
 	if j.prunes || j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
 	}
-	outcomes, err := t.outcomes(ctx, j.work, h)
+	succeeded, err := t.succeededStacks(ctx, j.work, h)
 	if err != nil {
 		return err
 	}
 	p.Deployed = nil
 	for _, target := range j.work.Targets {
-		if outcomes[target.Place].succeeded {
+		if succeeded[target.Place] {
 			p.Deployed = append(p.Deployed, target.Service)
 		}
 	}
 
-	err = parallel.Each(stackRefsOf(j.work.Targets), func(stack addrs.StackRef) error {
-		return t.recordStack(ctx, j.work, stack, outcomes[stack], p.States[stack.String()])
-	})
-	if err != nil {
+	stacks := slices.DeleteFunc(stackRefsOf(j.work.Targets), func(stack addrs.StackRef) bool { return !succeeded[stack] })
+	if err := parallel.Each(stacks, func(stack addrs.StackRef) error { return t.recordSuccess(ctx, j.work, stack) }); err != nil {
 		return err
 	}
 
@@ -317,46 +322,26 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 	return t.reportWarnings(ctx, p, h.RunID)
 }
 
-// recordStack stores the outcome of a run in a stack's version record. began is the state at which the run began.
-func (t *turn) recordStack(ctx context.Context, w Work, stack addrs.StackRef, o outcome, began stateRevision) error {
-	now, err := t.freshness().check(ctx, stack, nil)
-	if unlessFailure(err) != nil {
-		return err
-	}
-	left := versions.Result{Fingerprint: now.fingerprint, Content: now.Content, Parameters: now.parameters}
-	var after stackTree
-	if err != nil { // Somebody else has changed the stack since the run, so the state that the run left is unknown.
-		left = versions.Result{Fingerprint: "unknown", Content: "unknown"}
-	} else if after, err = t.stackTreeOf(ctx, stack, now); unlessFailure(err) != nil {
-		return err
-	}
-	left.Stacks = after.snapshots()
-	if o.rolledBack { // The digest may differ nevertheless, for example because the rollback has recreated or retained a resource.
-		left.Content = began.Content
-	}
-
+// recordSuccess updates the record of a stack that w has deployed or destroyed. Most deploys leave it as it is.
+func (t *turn) recordSuccess(ctx context.Context, w Work, stack addrs.StackRef) error {
 	return t.updateRecord(ctx, stack, func(r *versions.Record) error {
-		if r.Rank != t.order.Rank() {
+		switch {
+		case r.Rank != t.order.Rank():
+			return errUnchanged
+		case w.Command == runlog.CommandDestroy:
+			r.MarkDestroyed()
+			return nil
+		case r.Discarding == nil && len(r.Unhealthy)+len(r.Versions)+len(r.Entries) == 0:
+			return errUnchanged
+		}
+
+		r.MarkDeployed(w.Version)
+		if r.LeftByReverts() == nil {
 			return nil
 		}
-		if after != nil {
-			r.Observe(after.states(), t.order.Rank(), w.Returning)
-		}
-		switch {
-		case w.Command == runlog.CommandDestroy && o.succeeded:
-			r.Versions = nil
-			r.Reverted = nil
-			r.Entries = nil
-		case w.Command == runlog.CommandDestroy:
-		case o.succeeded:
-			r.Deployed(w.Version, left, t.now())
-			r.Discarding = nil
-		case !w.Returning:
-			r.Failed(w.Version, left)
-		default:
-			return t.confirmReverting(ctx, r)
-		}
-		return nil
+		tree, err := t.readStackTree(ctx, stack)
+		r.MarkReused(tree.states())
+		return unlessFailure(err)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
-	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
@@ -20,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/state/restore"
+	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -43,10 +42,13 @@ type observed struct {
 	fingerprint, writer string
 	modified            time.Time
 	record              *state.Record
-	parameters          *request.Inherited
 	// generation has the details that Slipway stores with this version of the state, such as the run that saved it. It is nil if a tool
 	// other than Slipway wrote the state.
 	generation *state.Generation
+}
+
+func (o observed) summary() versions.State {
+	return versions.State{ETag: o.ETag, Modified: o.modified, Content: o.Content, Fingerprint: o.fingerprint, Inputs: deployed.Inputs(o.generation)}
 }
 
 // observe reads the state of a stack. The error is a *spec.Failure if the state is unreadable.
@@ -80,7 +82,6 @@ func (e *Engine) observe(ctx context.Context, stack addrs.StackRef) (observed, e
 		now.writer = g.RunID
 		now.fingerprint = hash(g.TemplateDigest, g.Parameters, g.NoEcho)
 		now.generation = g
-		now.parameters = &request.Inherited{Parameters: g.Parameters, NoEcho: g.NoEcho}
 	} else if current, err := files.ETag(ctx); err != nil {
 		return observed{}, err
 	} else if current != etag {
@@ -301,35 +302,6 @@ type writer struct {
 	change string
 }
 
-// changed reports whether a stack was deployed or destroyed outside of a rollout after the stack received its current version.
-func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) (bool, error) {
-	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint && sameSSMValues(r, now) {
-		return false, nil
-	}
-	if v := r.Versions[0]; !v.Complete() && v.Before == now.Content { // `slipway rollback` has reverted the failed deploy.
-		return false, nil
-	}
-	if r.Versions[0].Complete() && !r.Reverting || now.writer == "" {
-		return true, nil
-	}
-	// A rollout was interrupted before it recorded the result of its deploy, so the change may be its own. Check whether a rollout wrote
-	// the state.
-	h, err := e.deploymentOf(ctx, now.writer)
-	return h.Audit == nil || h.Audit.Rollout == "", err
-}
-
-// sameSSMValues reports whether a stack's SSM parameter values equal the values recorded for its current version. Unknown values are not
-// compared.
-func sameSSMValues(r *versions.Record, now observed) bool {
-	is := restore.OutsideOf(now.generation)
-	for key, was := range r.Versions[0].Stacks[r.Stack.Name].Outside {
-		if value, known := is[key]; known && restore.IsSSMKey(key) && value != was {
-			return false
-		}
-	}
-	return true
-}
-
 // deploymentOf returns the summary of the deployment (the top-level run over several stacks) that a run belongs to. The summary is empty if
 // the run log doesn't have it.
 func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header, error) {
@@ -362,7 +334,7 @@ func (f freshness) checkStillAt(ctx context.Context, stack addrs.StackRef) error
 	if err != nil {
 		return err
 	}
-	if running, ok := versions.StillAt(s, f.order.Version()); ok && !running.Changed {
+	if s.RunsVersion(f.order.Version(), f.order.Start.Baseline[stack.String()]) {
 		return nil
 	}
 
@@ -380,6 +352,13 @@ func (f freshness) writerOf(ctx context.Context, now observed, record *versions.
 	case now.writer == "":
 		return writer{change: "changed by another tool"}, nil
 	}
+
+	// Another tool may have changed the state, and then returned to the content that the run has left.
+	last, err := f.header(ctx, now.writer)
+	if err != nil || (last.Status == runlog.StatusClosed && last.StateETag != "" && last.StateETag != now.ETag && !f.started(last.Root)) {
+		return writer{change: "changed by another tool"}, err
+	}
+
 	h, err := f.deploymentOf(ctx, now.writer)
 	by := writer{own: f.started(h.RunID), change: "changed by run " + cmp.Or(h.RunID, now.writer)}
 	if err != nil || by.own || h.Audit == nil {
@@ -410,9 +389,6 @@ func (t *turn) claim(ctx context.Context, stack addrs.StackRef, runID string, co
 	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0)
 	err := t.updateRecord(ctx, stack, func(r *versions.Record) (err error) {
 		if err := t.freshness().superseded(ctx, r); err != nil {
-			return err
-		}
-		if err := t.confirmReverting(ctx, r); err != nil {
 			return err
 		}
 		if t.freshness().supersedes() { // An older rollout may have claimed the stack since supersedeOlder.

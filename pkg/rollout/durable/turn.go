@@ -127,7 +127,7 @@ func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	t.j.ProgramEnded = true
 	t.j.Pending = nil
 	if t.summary.Complete {
-		return nil, t.forgetRepeated(ctx)
+		return nil, nil
 	}
 	t.j.Revert, err = t.afterFailure(ctx)
 	return nil, err

@@ -21,12 +21,12 @@ import (
 type Work struct {
 	// Targets are the stacks, dependencies first. There is at least one.
 	Targets []spec.Target
-	// Version is the ID of the rollout whose cloud assembly and parameters are deployed.
+	// Version is the ID of the rollout whose cloud assembly and parameters are deployed. For a revert, it is revert.Decision.To.
 	Version string
-	// Returning is true if the stacks are being reverted to a version that they had before.
+	// Returning is true if the stacks are being reverted to versions that they had before. The request then needs no assembly.
 	Returning bool
-	// Inherits holds the parameter values that each stack had in the version being restored. It is keyed by addrs.StackRef.String().
-	Inherits map[string]*request.Inherited
+	// Converting is true if the request is not run, and only supplies the stacks of one of versions.Former.
+	Converting bool
 	// Level is the approval level at which the step waits for an approval. It is empty if the step never does.
 	Level string
 	// StepOptions holds the step's options, merged with the settings from cdk.json.

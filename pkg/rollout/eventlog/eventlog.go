@@ -72,6 +72,8 @@ type Event struct {
 	// Commit and Subject describe the git commit of the version. The first event has both, and the end of a revert has Commit.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
+	// Request is the requester's message. It is set only in a rollout's first event.
+	Request string `json:"requestMessage,omitempty"`
 	// Code identifies Message or Data.Error, if Slipway's logic depends on which it is.
 	Code string `json:"code,omitempty"`
 	// Advised has the commands that the event's texts advise.

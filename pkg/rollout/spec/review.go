@@ -3,8 +3,6 @@ package spec
 import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
@@ -57,14 +55,4 @@ type Plan struct {
 	Stale []string `json:"stale,omitempty"`
 	// Advised has the commands that Error and Stale advise.
 	Advised diag.Advised `json:"advised,omitempty"`
-}
-
-// Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
-func Differences(p Plan) (sentences []string) {
-	for _, d := range p.Warnings {
-		if d.Code == codes.RevertDiffers {
-			sentences = append(sentences, "In "+p.Step.Environment+", "+texts.JoinNonEmpty("/", d.Stack, d.LogicalID)+": "+d.Detail)
-		}
-	}
-	return sentences
 }

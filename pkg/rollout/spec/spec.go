@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -116,23 +116,20 @@ type Start struct {
 	Returns []Return `json:"returns,omitempty"`
 }
 
-// Return is a deployment that reverts the stacks of one environment to an earlier version.
+// Return is a deployment that reverts the stacks of one environment to earlier versions.
 type Return struct {
 	Environment string `json:"environment"`
-	// To is the version that the stacks are reverted to.
-	To      string   `json:"to"`
+	// Decision has no Stacks if release 0.12.0 or earlier has computed the revert. All Targets then return to the version To.
+	revert.Decision
+	// Targets are the stacks that return, and those that may have to give resources back.
 	Targets []Target `json:"targets"`
 	// Baseline holds a digest of each stack's state, taken when the revert was computed. It is keyed by addrs.StackRef.String.
 	Baseline map[string]string `json:"baseline"`
-	// Parameters holds the parameters that each stack had in the version To. It has the same keys as Baseline.
-	Parameters map[string]*request.Inherited `json:"parameters"`
-	// Left lists the stacks that were added to the environment after the target version. The revert leaves them unchanged.
-	Left []addrs.StackRef `json:"left,omitempty"`
-	// Options are the options of the deploy step that deployed the earlier version.
+	// Options are the options of the last deploy step of the stacks.
 	Options map[string]any `json:"options,omitempty"`
 	// Replace is true if a later version was deployed with the "replace" option. The revert then needs that option too.
 	Replace bool `json:"replace,omitempty"`
-	// Cautions describes risks that the plan does not show. They make the revert wait for an approval.
+	// Cautions are the reasons to ask that release 0.12.0 or earlier has found.
 	Cautions []string `json:"cautions,omitempty"`
 }
 

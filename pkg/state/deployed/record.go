@@ -64,6 +64,8 @@ type Source struct {
 	// They differ after `slipway rollout revert`, or after a rollout has reverted a stage. Both are empty for a plain deploy.
 	Rollout string `json:"rollout,omitempty"`
 	Version string `json:"version,omitempty"`
+	// CommitOf is the later plain deploy that has found the stack unchanged, if that has reported another Commit.
+	CommitOf string `json:"commitOf,omitempty"`
 	// Time is when the stack's run has ended.
 	Time time.Time `json:"time"`
 	// Revert is set if the deployment was a revert.
@@ -81,6 +83,25 @@ func (s Source) ID() string {
 		return s.Run
 	}
 	return cmp.Or(s.Version, s.Run)
+}
+
+// Supplier returns the ID of the deploy whose app a source has deployed. For a revert, that is the version that it has returned to.
+func (s Source) Supplier() string {
+	if s.Revert != nil {
+		return cmp.Or(s.Version, s.Revert.Version)
+	}
+	return s.ID()
+}
+
+// Deploys returns the deploys that have made or repeated the versions, newest first.
+func (r *Record) Deploys() (sources []Source) {
+	for _, v := range r.Versions {
+		if v.Repeat != nil {
+			sources = append(sources, *v.Repeat)
+		}
+		sources = append(sources, v.Source)
+	}
+	return sources
 }
 
 // Newest returns the last recorded deploy that has changed the stack, or nil if there is none.

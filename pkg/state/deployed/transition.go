@@ -27,7 +27,7 @@ func after(was *Record, h runlog.Header) *Record {
 		r = *was
 	}
 
-	source := sourceOf(h)
+	source := SourceOf(h)
 	source.Created = h.Footprint.FoundETag == "" || (r.Partly != nil && r.Partly.Created)
 	overtaken := r.Overtaken(h.Footprint.FoundETag, h.Footprint.FoundInputs)
 	source.Overwrote = len(r.Versions) > 0 && (overtaken || (r.Partly != nil && r.Partly.Overwrote))
@@ -50,6 +50,7 @@ func after(was *Record, h runlog.Header) *Record {
 	case deliversAll(h):
 		r.hold(h)
 		r.addVersion(h, *source)
+		r.addRepeat(source)
 		r.deliver(h, source, accounted)
 	default:
 		r.hold(h)
@@ -69,7 +70,7 @@ func afterRemoval(was *Record, h runlog.Header) *Record {
 		return nil
 	case h.Provenance.Pruned:
 		return &Record{
-			State: was.State, StateETag: h.StateETag, Versions: was.Versions, Pruned: sourceOf(h),
+			State: was.State, StateETag: h.StateETag, Versions: was.Versions, Pruned: SourceOf(h),
 			Stage: was.Stage, Path: was.Path, Environment: was.Environment, App: was.App,
 		}
 	case h.Command == runlog.CommandDeploy && (was.Pruned != nil || h.Provenance.Reversal != nil):
@@ -89,7 +90,7 @@ func (r *Record) rollBack() {
 // hold records that a person's revert has changed the stack, or that a deploy of the app has ended the hold.
 func (r *Record) hold(h runlog.Header) {
 	switch {
-	case h.Provenance.Reversal != nil && (h.Footprint.Operated || h.Counts.Changes()):
+	case h.Provenance.Reversal != nil && !h.Provenance.Reversal.Automatic && (h.Footprint.Operated || h.Counts.Changes()):
 		r.HeldBy = h.Root
 	case !h.Provenance.Revert && deliversAll(h):
 		r.HeldBy = ""
@@ -125,8 +126,9 @@ func (r *Record) deliver(h runlog.Header, source *Source, accounted bool) {
 		return
 	case stillHas && source.Rollout == "":
 		// The stack still runs the version that it had, which the newer commit describes just as well.
-		if source.Commit != "" {
+		if source.Commit != "" && source.Commit != r.Has.Commit {
 			has := *r.Has
+			has.CommitOf = source.Run
 			has.Commit = source.Commit
 			has.Subject = source.Subject
 			r.Has = &has
@@ -134,6 +136,7 @@ func (r *Record) deliver(h runlog.Header, source *Source, accounted bool) {
 		return
 	case !h.Provenance.Revert:
 		r.Reverted = nil
+	case stillHas && r.Has.Rollout == source.Rollout && r.Has.Revert != nil: // The rollout has repeated its interrupted revert.
 	case h.Provenance.Reversal != nil:
 		r.Reverted = cmp.Or(r.Partly, r.Has)
 	case r.Has != nil && r.Has.Version != source.Version:
@@ -171,7 +174,8 @@ func (r *Record) place(h runlog.Header) {
 	r.Environment = cmp.Or(h.Provenance.Environment, r.Environment)
 }
 
-func sourceOf(h runlog.Header) *Source {
+// SourceOf returns the source of a stack's run that has a Provenance.
+func SourceOf(h runlog.Header) *Source {
 	p := h.Provenance
 	source := &Source{
 		Commit: p.Commit, Subject: p.Subject, SourceURL: p.SourceURL, Run: h.Root, Rollout: p.Rollout, Version: p.Version, Time: h.FinishedAt,

@@ -32,6 +32,19 @@ type Version struct {
 	Found bool `json:"found,omitempty"`
 	// Watch is that of runlog.Provenance.
 	Watch string `json:"watch,omitempty"`
+	// Repeat is the last deploy of a rollout that has found the stack at this version, and has changed nothing.
+	Repeat *Source `json:"repeat,omitempty"`
+}
+
+// Named returns the deploy that has made or repeated the version and has an ID, or nil.
+func (v Version) Named(id string) *Source {
+	if v.Repeat != nil && v.Repeat.ID() == id {
+		return v.Repeat
+	}
+	if v.ID() == id {
+		return &v.Source
+	}
+	return nil
 }
 
 // Available reports whether the version's file has been stored.
@@ -99,6 +112,16 @@ func (r *Record) addVersion(h runlog.Header, source Source) {
 	default:
 		r.setVersions(v, earlier)
 	}
+}
+
+// addRepeat lets the ID of a rollout that has made no version name the one that the stack runs.
+func (r *Record) addRepeat(source *Source) {
+	if source.Rollout == "" || source.Revert != nil || len(r.Versions) == 0 || r.Versions[0].ID() == source.ID() {
+		return
+	}
+
+	r.Versions = slices.Clone(r.Versions)
+	r.Versions[0].Repeat = source
 }
 
 func (r *Record) setVersions(newest Version, earlier []Version) {

@@ -164,6 +164,10 @@ var (
 		Pattern: "slipway/prefixes/{prefix...}/deployed/{account}/{region}/{stack}.json", Order: Listed, Retention: WhileNeeded,
 		Contents: "the same, if the prefix is not `cdkd`",
 	})
+	_ = add(Entry{
+		Pattern: "slipway/versions/", Keeps: KeepsRuns | KeepsAssets,
+		Access: Access{Rollout: Read},
+	})
 	// With --direct, the record may list a version whose file is not stored. A revert to that version is refused.
 	Version = add(Entry{
 		Pattern: "slipway/versions/{prefix...}/{account}/{region}/{stack}/{run}.json", Order: Note, Optional: true, Trails: true,

@@ -38,6 +38,8 @@ type Reversal struct {
 	// Undoes is the ID of the deploy that is reverted. It is empty if that is unknown, or if the revert has named the version To instead.
 	Undoes string `json:"reverted,omitempty"`
 	To     string `json:"to,omitempty"`
+	// Automatic is true for the revert of a rollout's failed stage, which holds nothing.
+	Automatic bool `json:"automatic,omitempty"`
 }
 
 // Footprint is what the run of an outermost stack has found and done. It is stored with the run's result, so that any process which closes

@@ -26,6 +26,8 @@ type Waiting struct {
 	Run string `json:"run,omitempty"`
 	// ApprovalUntil is when the run's request for approval expires. It is zero for any other wait.
 	ApprovalUntil time.Time `json:"approvalUntil,omitzero"`
+	// Changes counts the planned changes that need the approval, as in "1 to create, 2 to update".
+	Changes string `json:"changes,omitempty"`
 	// Place is the run's position in the queue, starting at 1. It is 0 if the run is waiting for an approval.
 	Place int `json:"place,omitempty"`
 }

@@ -1,9 +1,9 @@
 // The open approval request of a rollout: its plans, and the buttons that decide it.
-/** @import { Actions, ApprovalPlans, Obstacle, Rollout } from "../types.ts" */
+/** @import { Actions, ApprovalPlans, Obstacle, Rollout, StepPlan } from "../types.ts" */
 import { useState } from "preact/hooks";
 import { about, useQuery } from "./api.js";
 import { Action, clock, html, joined, moment, sentence, withCode } from "./parts.js";
-import { Plan, risks } from "./plans.js";
+import { lossQuestion, Plan, risks, stakes } from "./plans.js";
 import { claimedMessage } from "./requester.js";
 
 /** Says why a decision is impossible. @param {Obstacle} [why] */
@@ -16,15 +16,17 @@ function obstacle(why) {
 /**
  * A request for approval and its buttons. `body` returns what a decision sends, and `ends` names what a rejection ends.
  * @param {{ title: string, until?: string | number, path: string, body: (verdict: string) => object, ends: string, ready: boolean,
- *   actions?: Actions, decided?: boolean, question?: string, done?: (response: never) => void, children?: unknown }} props
+ *   actions?: Actions, decided?: boolean, question?: string, plans?: StepPlan[], done?: (response: never) => void, children?: unknown }} props
  */
-export function DecisionBar({ title, until, path, body, ends, ready, actions, decided, question, done, children }) {
+export function DecisionBar({ title, until, path, body, ends, ready, actions, decided, question, plans = [], done, children }) {
   const [comment, setComment] = useState("");
+  const doubts = joined(" ", lossQuestion(plans), question);
   const write = (/** @type {{ currentTarget: HTMLInputElement }} */ e) => setComment(e.currentTarget.value);
   const buttons = html`${about.value?.actions ? html`<input aria-label="Comment" placeholder="Comment" maxlength="1000" value=${comment} onInput=${write} />` : html`<small>To decide here, start the console with --allow-actions.</small>`}
-    <${Action} label="Approve" kind="primary" path=${path} body=${{ ...body("approve"), comment }} disabled=${!ready || Boolean(actions?.cannotApprove)} question=${question} done=${done} />
+    <${Action} label="Approve" kind="primary" path=${path} body=${{ ...body("approve"), comment }} disabled=${!ready || Boolean(actions?.cannotApprove)} question=${doubts && (question ? doubts : `${doubts} Approve?`)} done=${done} />
     <${Action} label="Reject" path=${path} body=${{ ...body("reject"), comment }} disabled=${Boolean(actions?.cannotReject)} question="Reject? That ends the ${ends}." done=${done} />`;
   return html`<section class="notice warn approval" aria-label="Approval">
+    ${!decided && stakes(plans)}
     <div class="title"><h2>${title} ${until && html`<small>expires ${moment(until)}</small>`}</h2>${!decided && buttons}</div>
     ${!decided && obstacle(actions?.cannotApprove ?? actions?.cannotReject)}${children}
   </section>`;
@@ -32,7 +34,7 @@ export function DecisionBar({ title, until, path, body, ends, ready, actions, de
 
 /**
  * Both buttons name the request's reply channel, so they never decide a later request.
- * @param {{ rollout: Rollout, ready: boolean, actions?: Actions, question?: string, allowStale?: boolean, children?: unknown }} props
+ * @param {{ rollout: Rollout, ready: boolean, actions?: Actions, question?: string, plans?: StepPlan[], allowStale?: boolean, children?: unknown }} props
  */
 function Decision({ rollout: { id, approval, approvalUntil }, allowStale, ...rest }) {
   const body = (/** @type {string} */ result) => ({ reply: approval?.reply, result, allowStale });
@@ -54,7 +56,7 @@ function DecisionOnPlans({ rollout }) {
   const reverted = plans && value?.reverted;
   const doubts = [...(reverted ?? []), ...(plans?.some((p) => p.stale) ? ["A plan is stale, so its step will fail."] : [])];
   const question = doubts.length ? `${doubts.join(" ")} Approve anyway?` : undefined;
-  return html`<${Decision} rollout=${rollout} ready=${!loading && Boolean(plans)} actions=${plans && value?.actions} question=${question} allowStale=${reverted && true}>
+  return html`<${Decision} rollout=${rollout} ready=${!loading && Boolean(plans)} actions=${plans && value?.actions} question=${question} plans=${plans} allowStale=${reverted && true}>
       ${claimedMessage(plans && value?.message)}
       ${reverted?.map((text) => html`<p class="notice bad">${withCode(text)}</p>`)}
       <div class="title">${plans && risks(plans)}<small aria-live="polite">${state()}</small>

@@ -92,6 +92,42 @@ export function Plan({ plan, subject = subjectOfStep(plan) }) {
   </section>`;
 }
 
+/** The first lines of a long list stay above the buttons. */
+const stakesShown = 6;
+
+/** @param {string} title @param {string} shade @param {unknown[]} items */
+const stake = (title, shade, items) =>
+  items.length > 0 &&
+  html`<div class="stakes"><h3 class="toned ${shade}">${title}</h3><ul>${items.slice(0, stakesShown).map((item) => html`<li>${item}</li>`)}
+    ${items.length > stakesShown && html`<li>and ${items.length - stakesShown} more, which the plan shows</li>`}</ul></div>`;
+
+/** The plan has the whole of a long grant. @param {Permission} p */
+function gain(p) {
+  const few = (/** @type {string[]} */ list) => joined(" ", list.slice(0, 3).join(", "), list.length > 3 && `and ${list.length - 3} more`);
+  return html`<b>${few(p.who)}</b> ${p.verb} <code>${few(p.actions)}</code>${p.on && html` on <code>${few(p.on)}</code>`}`;
+}
+
+/** @param {StepPlan[]} plans */
+const lossesOf = (plans) => [...new Set(plans.flatMap((p) => p.losses ?? []))];
+
+/** What is lost and who gains access, for the beginning of a page that asks for a decision. @param {StepPlan[]} plans */
+export function stakes(plans) {
+  const gains = plans.flatMap((p) => p.permissions ?? []).filter((p) => p.gains);
+  return html`${stake("Needs your consent", "bad", lossesOf(plans).map(withCode))}
+    ${stake(
+      "Gains access",
+      "warn",
+      gains.map(gain),
+    )}`;
+}
+
+/** The question before a decision that accepts losses, or "". @param {StepPlan[]} plans */
+export function lossQuestion(plans) {
+  const losses = lossesOf(plans);
+  const more = losses.length > stakesShown ? `, and ${losses.length - stakesShown} more` : "";
+  return losses.length > 0 ? `You agree to this: ${losses.slice(0, stakesShown).join("; ")}${more}.` : "";
+}
+
 /** Counts the risks of all plans, because the last plan may be far below the buttons. @param {StepPlan[]} plans */
 export function risks(plans) {
   const destructive = plans

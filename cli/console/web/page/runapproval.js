@@ -22,7 +22,7 @@ export function RunApproval({ pending: { runId, environment, until } }) {
     html`<p class="notice bad" role="alert"><b>The plan is stale:</b> ${stale.map((d) => d.summary).join(", and ")}, so ${stale[0].detail}. ${stale[0].next}</p>`;
   const title = environment ? `The run in ${environment} needs an approval` : "This run needs an approval";
   return html`<${DecisionBar} title=${title} until=${until} path="runs/${runId}/decision" ready=${Boolean(request?.plan) && !loading} actions=${request?.actions}
-      body=${(/** @type {string} */ verdict) => ({ verdict, digest: request?.digest })} ends="run" done=${setDecided} decided=${Boolean(decided)} question=${question}>
+      body=${(/** @type {string} */ verdict) => ({ verdict, digest: request?.digest })} ends="run" done=${setDecided} decided=${Boolean(decided)} question=${question} plans=${request?.plan && [request.plan]}>
       ${warning}
       <div class="title">${request?.plan && risks([request.plan])}<small aria-live="polite">${state}</small>
         ${!decided && html`<button aria-disabled=${loading} onClick=${() => loading || setRefreshes(refreshes + 1)}>Reload plan</button>`}</div>

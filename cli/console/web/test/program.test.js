@@ -340,5 +340,42 @@ test("the versions of a stack, and the hold of its revert", async () => {
     await page.getByRole("row", { name: "revert to" }).waitFor();
     assert.equal(await page.getByRole("tabpanel").getByRole("row").count(), 4);
     await examine(page, "versions");
+    assert.equal(await page.getByRole("button", { name: "Plan a revert" }).count(), 0);
   });
+});
+
+test("a revert from the console shows its plan, and asks again for a loss", async () => {
+  const { dir, slipway, look } = project(browser);
+  slipway("deploy --all --yes");
+  const file = join(dir, "cdk.out/ShopData.json");
+  const template = JSON.parse(readFileSync(file, "utf8"));
+  const key = { AttributeName: "id" };
+  template.Resources.Late = {
+    Type: "AWS::DynamoDB::Table",
+    Properties: {
+      KeySchema: [{ ...key, KeyType: "HASH" }],
+      AttributeDefinitions: [{ ...key, AttributeType: "S" }],
+      BillingMode: "PAY_PER_REQUEST",
+    },
+  };
+  writeFileSync(file, JSON.stringify(template));
+  slipway("deploy --all --yes");
+
+  await look(["--allow-actions"], async (page) => {
+    await page.locator(".stacks").getByRole("link", { name: "ShopData" }).click();
+    await page.getByRole("tab", { name: "Versions" }).click();
+    await page.getByRole("button", { name: "Plan a revert" }).click();
+    await page.getByRole("region", { name: "Revert", exact: true }).getByText("Late is deleted").waitFor();
+    await examine(page, "revert");
+
+    const asked = page.waitForEvent("dialog").then(async (dialog) => {
+      await dialog.accept();
+      return dialog.message();
+    });
+    await page.getByRole("button", { name: "Revert", exact: true }).click();
+    assert.match(await asked, /Late is deleted/);
+    await page.waitForURL(/run=/);
+    await page.getByText("succeeded").first().waitFor();
+  });
+  assert.doesNotMatch(slipway("state show ShopData"), /Late/);
 });

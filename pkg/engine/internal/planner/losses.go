@@ -22,9 +22,9 @@ import (
 // No deploy deletes or abandons data unless somebody has agreed to that change. Package planrisk says what a loss is. This file marks the
 // losses in the plans of a deployment, and refuses it before its first change. losses_run.go judges what only a stack's own run can find.
 
-// markLosses sets StackView.Losses in the plans of a deploy. A rollout's revert has rules of its own.
+// markLosses sets StackView.Losses in the plans of a deploy.
 func (d *deployment) markLosses() {
-	if d.at.command != runlog.CommandDeploy || !d.readsLive || revertsInRollout(d.req) {
+	if d.at.command != runlog.CommandDeploy || !d.readsLive {
 		return
 	}
 

@@ -25,7 +25,7 @@ import (
 // that destroys a nested stack may be part of a rollback, so its parent looks for it.
 func (c *planning) judgesLosses() bool {
 	pruned := c.at.command == runlog.CommandDestroy && c.stack.Part.Pruned && !c.at.nested
-	return (c.at.command == runlog.CommandDeploy || pruned) && c.plan != c.known && !revertsInRollout(c.req)
+	return (c.at.command == runlog.CommandDeploy || pruned) && c.plan != c.known
 }
 
 // findOwnLosses gathers the evidence that the plan of a stack's own run lacks, and marks its switches and its losses.

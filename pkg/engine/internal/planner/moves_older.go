@@ -21,7 +21,7 @@ import (
 // has that resource now. Its deploy would give the app a new resource, and may delete the one that it has used. The commit of another branch
 // counts too, if its own entries lead from such an address to the resource that it would create.
 
-// Reverts reports whether a deployment returns to a version of a rollout. Such a deployment finds the version's resources by itself.
+// Reverts reports whether a deployment returns to a version. Such a deployment finds the version's resources by itself.
 func Reverts(req request.Request) bool {
 	return slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Restore.Reverts() })
 }

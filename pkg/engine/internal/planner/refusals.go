@@ -24,15 +24,11 @@ func (c *comparison) checkDataLoss() diag.Diagnostics {
 	changes := c.result.Changes
 	displaced := leftoverChanges(c.displaced, c.working.Persisted, changes)
 	c.exemptClusterMembers(displaced)
-	return append(c.withAdviceForNewTypes(guardStateful(c.withoutPossibleReplacements(changes))), guardDisplaced(displaced)...)
+	return append(c.withAdviceForNewTypes(guardStateful(withoutPossibleReplacements(changes))), guardDisplaced(displaced)...)
 }
 
-// withoutPossibleReplacements leaves out the replacements that the run judges at the write. A rollout's revert has no losses to judge there.
-func (c *comparison) withoutPossibleReplacements(changes []diff.Change) []diff.Change {
-	if revertsInRollout(c.req) {
-		return changes
-	}
-
+// withoutPossibleReplacements leaves out the replacements that the run judges at the write.
+func withoutPossibleReplacements(changes []diff.Change) []diff.Change {
 	certain := diff.CertaintyOf(changes)
 	return slices.DeleteFunc(slices.Clone(changes), func(change diff.Change) bool {
 		return change.Action == diff.ActionReplace && !certain.Replaces(change) && len(change.DeletedBefore)+len(change.RebuiltIndexes) == 0

@@ -20,12 +20,9 @@ import (
 // A person's revert holds its stacks, and needs consent if it is not exact. Both are losses, so that everybody who asks about a loss asks
 // about these too.
 
-// revertsInRollout reports whether a deploy is the revert of a rollout, which judges the losses itself.
-func revertsInRollout(req request.Request) bool { return Reverts(req) && req.Options.Revert == nil }
-
-// Hold makes a revert hold the stack of its run. A run saves that before its first operation, so that it holds however the run ends.
+// Hold makes a person's revert hold the stack of its run. A run saves that before its first operation, so that it holds however the run ends.
 func Hold(ws *workingstate.State, req request.Request) {
-	if s := req.Stacks[0]; s.Return != nil && s.Passed == nil && !req.Cleanup {
+	if s := req.Stacks[0]; s.Return != nil && !s.Return.Automatic && s.Passed == nil && !req.Cleanup {
 		ws.SetHeldBy(req.VaultRun())
 	}
 }

@@ -150,7 +150,9 @@ func (c *planning) identify(ctx context.Context) error {
 	c.plan.file.FoundInputs = c.working.Inputs()
 	c.plan.file.FormerHold = c.working.HeldBy()
 	if s.Return != nil && !c.at.nested {
-		c.plan.View.Revert = &plan.Revert{Version: s.Return.Version, Commit: s.Return.Commit, Subject: s.Return.Subject, Undoes: s.Return.Undoes}
+		c.plan.View.Revert = &plan.Revert{
+			Version: s.Return.Version, Commit: s.Return.Commit, Subject: s.Return.Subject, Undoes: s.Return.Undoes, Switches: s.Return.Switches,
+		}
 	}
 	if s.Moved != nil && !c.at.nested {
 		c.plan.file.Moves = s.Moved.Counts
