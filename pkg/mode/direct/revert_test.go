@@ -76,7 +76,7 @@ func TestTheRoundTripsOfARevert(t *testing.T) {
 		if h.Result != runlog.ResultSucceeded {
 			t.Fatalf("the revert has ended as %s: %v", h.Result, h.Diagnostics)
 		}
-		const mostTrips = 22
+		const mostTrips = 16 // A new process needs one more, because it has not cached the versions' files.
 		if trips := int(time.Since(began) / trip); trips > mostTrips {
 			t.Errorf("%d round trips in a row, want at most %d", trips, mostTrips)
 		}

@@ -178,7 +178,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Announce != nil {
 		before.Go(func() error { return p.Announce(ctx) })
 	}
-	if p.Glances && sub.Options.Revert == nil && len(stacks) <= snapshotStacks {
+	if p.Glances && len(stacks) <= snapshotStacks {
 		for _, s := range stacks {
 			before.Go(func() error {
 				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner

@@ -171,7 +171,7 @@ var (
 	// With --direct, the record may list a version whose file is not stored. A revert to that version is refused.
 	Version = add(Entry{
 		Pattern: "slipway/versions/{prefix...}/{account}/{region}/{stack}/{run}.json", Order: Note, Optional: true, Trails: true,
-		Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
+		Immutable: true, Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
 		Contents: "what a revert needs of [one version](#versions) of a stack",
 	})
 	Claims = add(Entry{
