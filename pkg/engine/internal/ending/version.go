@@ -7,14 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/revert"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -83,14 +82,10 @@ func (c Closer) records() deployed.Store { return deployed.Store{States: c.State
 
 // storeVersion stores the file of a version, given the stack's state. It may change saved.
 func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.Request, file planner.File, saved *state.Record) (string, error) {
-	var t *template.Template
-	var reading errgroup.Group
-	reading.Go(func() (err error) {
-		t, err = runstore.Template(ctx, c.Objects, file.TemplateKey)
-		return err
-	})
-	nested, err := workingstate.LoadNested(ctx, c.States, h.State(), saved)
-	if err := cmp.Or(reading.Wait(), err); err != nil {
+	reading := parallel.Start(func() (*template.Template, error) { return runstore.Template(ctx, c.Objects, file.TemplateKey) })
+	nested, nestedErr := workingstate.LoadNested(ctx, c.States, h.State(), saved)
+	t, err := reading.Result()
+	if err := cmp.Or(err, nestedErr); err != nil {
 		return "", err
 	}
 
