@@ -3,6 +3,7 @@ package ending
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -87,6 +88,9 @@ func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.R
 	t, err := reading.Result()
 	if err := cmp.Or(err, nestedErr); err != nil {
 		return "", err
+	}
+	if t == nil { // The read's goroutine was ended before it could return.
+		return "", errors.New("the template was not read")
 	}
 
 	// The state may still have removed resources, whose deletion is deferred or postponed.
