@@ -283,7 +283,7 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	if reports := c.plane.Capabilities().Reports; reports != nil {
 		c.Streams.Notice("To see the run in a browser, run %s.", diag.Slipway("console", runID))
-		if link := reports.Link(runID); link != "" {
+		if link := reports.Link(runID); link != "" && c.Streams.Verbose { // A caller's policy does not let it open that page.
 			c.Streams.Notice("With access to Step Functions, you can also open %s", link)
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/planfile"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -216,6 +217,7 @@ var documents = map[string]struct {
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
 	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "migrate", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
 	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},
+	"freeze":    {freeze.Outcome{}, []string{"freeze"}},
 	"kept":      {[]views.StackVersions{}, nil}, // printed by revert --list
 	"pruned":    {views.TaskDocument[tasks.PruneReport]{}, []string{"events prune"}},
 	"resources": {[]views.SandboxEntry{}, []string{"sandbox list"}},

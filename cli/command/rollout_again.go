@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
@@ -134,7 +135,11 @@ func (rc rolloutClient) versionOf(ctx context.Context, word string) (id string, 
 		return "", nil
 	}
 	if !spec.ValidID(word) {
-		if id, err = findRollout(ctx, rc.plane, word); err != nil {
+		id, err = findRollout(ctx, rc.plane, word)
+		if codes.InError(err, "rollout_not_found") { // It may name the version of a plain deploy, or a commit.
+			return word, nil
+		}
+		if err != nil {
 			return "", err
 		}
 	}

@@ -53,7 +53,7 @@ put it into cdk.json:
 	}
 	group(dailyWork, newDeploy(inv), newDiff(inv), newWatch(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
 	group("Inspect and plan", newSynth(inv), newList(inv), newPlan(inv), newShow(inv), newRehearse(inv))
-	group("Release and roll back", newRollout(inv), newPublishAssets(inv), newRevert(inv), newRollback(inv))
+	group("Release and roll back", newRollout(inv), newPublishAssets(inv), newRevert(inv), newRollback(inv), newFreeze(inv))
 	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv))
 	group("Manage deployed stacks", newDrift(inv), newState(inv),
 		newImport(inv), newOrphan(inv), newRefactor(inv), newMigrate(inv), newExport(inv))

@@ -78,3 +78,16 @@ func TestElapsed(t *testing.T) {
 		}
 	}
 }
+
+func TestTheHeartbeatSaysWhatARunWaitsFor(t *testing.T) {
+	var out bytes.Buffer
+	v := NewPlain(&out, "Reverting shop", nil)
+	v.Events([]runlog.Event{runEvent(runlog.ApprovalRequested, 0, "s1")})
+	for s := range 20 {
+		v.Tick(at(float64(s)))
+	}
+
+	if !strings.Contains(out.String(), "Reverting shop: still waiting for an approval") {
+		t.Errorf("the heartbeat does not name the approval:\n%s", &out)
+	}
+}

@@ -20,7 +20,8 @@ import (
 // runRow has the cells of a run in a list. A cell is "" if the run has no value for it.
 type runRow struct{ run, command, stacks, region, requested, by, commit, took, state, changes string }
 
-// RunTable prints a table of runs. It omits the columns for the region and the commit if they are empty.
+// RunTable prints a table of runs. It omits the columns for the region and the commit if they are empty. A narrow terminal also
+// lacks the times, because a run's ID begins with its time.
 func (s *Streams) RunTable(list []RunEntry) {
 	if len(list) == 0 {
 		s.Notice("There are no runs.")
@@ -29,19 +30,28 @@ func (s *Streams) RunTable(list []RunEntry) {
 	rows := runRows(list)
 	regions := slices.ContainsFunc(rows, func(r runRow) bool { return r.region != "" })
 	commits := slices.ContainsFunc(rows, func(r runRow) bool { return r.commit != "" })
+	times := true
 	cells := func(r runRow) []string {
 		cells := []string{r.run, r.command, r.stacks}
 		if regions {
 			cells = append(cells, cmp.Or(r.region, "-"))
 		}
-		cells = append(cells, r.requested, r.by)
+		if times {
+			cells = append(cells, r.requested)
+		}
+		cells = append(cells, r.by)
 		if commits {
 			cells = append(cells, cmp.Or(r.commit, "-"))
 		}
-		return append(cells, cmp.Or(r.took, "-"), r.state, cmp.Or(r.changes, "-"))
+		if times {
+			cells = append(cells, cmp.Or(r.took, "-"))
+		}
+		return append(cells, r.state, cmp.Or(r.changes, "-"))
 	}
+
 	heading := runRow{"run", "command", "stacks", "region", "requested", "by", "commit", "took", "state", "changes"}
-	s.table(cells(heading), collections.Map(rows, cells), "command", "requested", "state")
+	times = s.fits(append(collections.Map(rows, cells), cells(heading)))
+	s.table(cells(heading), collections.Map(rows, cells), "command", "stacks", "by", "state")
 }
 
 func runRows(list []RunEntry) (rows []runRow) {

@@ -89,3 +89,9 @@ func appendMovedCell(lines []string, margin int, label, cell string, width int) 
 	}
 	return append(lines, labelledValue(label, cell, width))
 }
+
+// fits reports whether a table has one line for each row.
+func (s *Streams) fits(cells [][]string) bool {
+	starts := columnStarts(cells, 0)
+	return s.Out.Width() == 0 || starts[len(starts)-1]-columnGap <= s.Out.Width()
+}

@@ -230,9 +230,13 @@ func (w *walk) openRuns(stack addrs.StackRef) []runlog.Header {
 func (w *walk) judgeOffer(o offer) {
 	w.note("%s %s", o.kind, o.subject)
 	w.seen[o.kind]++
+	deployments := w.deploymentsOf(o.subject)
 	id, err := o.take()
 	if err != nil && w.isOvertaken(o, err) {
 		err = w.run(approver, nil, "runs", "reject", o.subject, "--yes").err()
+	}
+	if err != nil && w.hasLostVersions(o, err) {
+		return
 	}
 	if err != nil {
 		w.broken(isAccepted, "%v", err)
@@ -244,6 +248,9 @@ func (w *walk) judgeOffer(o offer) {
 	if isRetry && w.deploymentsOf(id) > 0 {
 		return // It has passed the stage that had failed, and may meet an obstacle in a later one.
 	}
+	if id == o.subject && w.deploymentsOf(id) > deployments {
+		return // The approved step has deployed, as when it asks about a hold, and only a later one is frozen.
+	}
 
 	if o.knowsFreezes && w.wasFrozen(id) {
 		w.broken(leadsOnward, "%s has failed as frozen", id)
@@ -251,6 +258,21 @@ func (w *walk) judgeOffer(o offer) {
 	if isRetry && eventlog.HasReason(w.summary(id).Failure, "stale") {
 		w.broken(leadsOnward, "%s has failed: %s", id, w.summary(id).Failure.Error)
 	}
+}
+
+// hasLostVersions reports whether the advice to repeat a revert was rightly refused, because a destroy has deleted the environment's
+// versions. The page of that revert reads no stack.
+func (w *walk) hasLostVersions(o offer, refusal error) bool {
+	if !strings.HasSuffix(o.kind, "rollout revert") || !strings.Contains(refusal.Error(), "none of the selected stacks has a version") {
+		return false
+	}
+
+	all, err := w.runs.ListRuns(w.Context(), runlog.Filter{})
+	w.check(err)
+	e := environments[slices.IndexFunc(environments, func(e environment) bool { return e.name == o.subject })]
+	return slices.ContainsFunc(all, func(h runlog.Header) bool {
+		return h.Command == runlog.CommandDestroy && h.Result == runlog.ResultSucceeded && h.Stack.Account == e.account
+	})
 }
 
 // isOvertaken reports whether an approval was rightly refused as stale, with the advice to reject the run. Only a run's page reads the

@@ -37,10 +37,11 @@ const (
 
 // regressionSeeds have found a bug. They play other steps once the walk's choices change.
 var regressionSeeds = []uint64{
-	5102, // A refused retry advised --allow-stale, although its bake would have tested a hotfix.
-	5110, // Two rows had a stack of one name, and neither said where it is.
-	5161, // A deploy that was cancelled before its first operation marked the stack as incomplete.
-	7299, // A stale rollout advised a retry while its revert was still open.
+	5102,   // A refused retry advised --allow-stale, although its bake would have tested a hotfix.
+	5110,   // Two rows had a stack of one name, and neither said where it is.
+	5161,   // A deploy that was cancelled before its first operation marked the stack as incomplete.
+	180208, // `rollout revert --to` refused the ID of a plain deploy.
+	7299,   // A stale rollout advised a retry while its revert was still open.
 }
 
 func TestMain(m *testing.M) {

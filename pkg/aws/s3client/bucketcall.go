@@ -2,7 +2,9 @@ package s3client
 
 import (
 	"context"
+	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
@@ -21,6 +23,9 @@ func CreateBucket(ctx context.Context, client *s3.Client, in s3.CreateBucketInpu
 	}
 	if configuration.LocationConstraint != "" || len(tags) > 0 {
 		in.CreateBucketConfiguration = &configuration
+	}
+	if strings.HasSuffix(aws.ToString(in.Bucket), "-an") { // S3 reserves that suffix for the namespace of an account and a region.
+		in.BucketNamespace = types.BucketNamespaceAccountRegional
 	}
 	_, err := client.CreateBucket(ctx, &in)
 	return err

@@ -80,7 +80,7 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 		_, err := d.Caller(ref)
 		return request.Request{}, err
 	}
-	policy, err := ReadPolicy(ctx, d.Engine.Objects)
+	policy, err := readPolicyInForce(ctx, d.Engine.Objects)
 	if err != nil {
 		return request.Request{}, err
 	}

@@ -248,7 +248,7 @@ func (r Rule) Lists(command runlog.Command) bool {
 	switch {
 	case len(r.Commands) == 0:
 		return command == runlog.CommandDeploy || command == runlog.CommandPlan || command == runlog.CommandCancel
-	case slices.Contains(r.Commands, "*") && command != CommandApprove:
+	case slices.Contains(r.Commands, "*") && command != CommandApprove && command != tasks.Freeze:
 		return slices.Contains(knownCommands(), string(command))
 	}
 	return slices.Contains(r.Commands, string(command))

@@ -34,6 +34,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
@@ -82,7 +83,7 @@ type Rule struct {
 	Regions []string `json:"regions,omitempty"`
 	// Commands are the allowed commands: deploy, destroy, rollback, plan, cancel, approve, or a state command, such as drift. The default is
 	// deploy, plan and cancel. A rule that allows a command also allows planning and cancelling it. "*" allows every command except
-	// approve, so that a team with all commands can't approve its own rollouts.
+	// approve and freeze, so that a team with all commands can't approve its own rollouts.
 	Commands []string `json:"commands,omitempty"`
 	// Roles are the execution roles that runs may assume. A run uses the first role that is in the stack's account, unless the upload requests
 	// a different role from this list. If the list is empty, runs use the control plane's own permissions.
@@ -136,18 +137,19 @@ func (r Role) account() string {
 // knownCommands returns the commands that are valid in a policy.
 func knownCommands() []string {
 	known := []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy), string(runlog.CommandRollback), string(runlog.CommandPlan), string(runlog.CommandCancel), string(CommandApprove)}
-	known = append(known, string(CommandRevert))
+	known = append(known, string(CommandRevert), string(tasks.Freeze))
 	for _, c := range commands.Names() {
 		known = append(known, string(c))
 	}
 	return known
 }
 
-// Open returns the policy from which bootstrap derives the first one. Every caller that IAM allows to upload may run every command in the
-// control plane's own account. Uploads to inboxes are not allowed.
+// Open returns the policy from which bootstrap derives the first one. Every caller that IAM allows to upload may run every command but
+// freeze in the control plane's own account. Uploads to inboxes are not allowed.
 func Open() Policy {
+	allowed := slices.DeleteFunc(knownCommands(), func(command string) bool { return command == string(tasks.Freeze) })
 	return Policy{Version: policyVersion, Rules: []Rule{{
-		Name: "everybody who may upload", Principals: []string{"*"}, Stacks: []string{"*"}, Commands: knownCommands(), Options: []string{"*"},
+		Name: "everybody who may upload", Principals: []string{"*"}, Stacks: []string{"*"}, Commands: allowed, Options: []string{"*"},
 		Origins: []string{"https://*"},
 	}}}
 }

@@ -29,15 +29,15 @@ var _ run.Queries = (*Desk)(nil)
 
 // Handles implements run.Queries.
 func (*Desk) Handles(command runlog.Command) bool {
-	return command == tasks.Approve || command == tasks.StateList || command == tasks.StackView || command == tasks.Audit
+	return slices.Contains([]runlog.Command{tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit, tasks.Freeze}, command)
 }
 
 // Answer implements run.Queries. It handles a command that deploys nothing, such as listing stacks or approving a run. It writes the
-// response to S3 for the caller, in the Task field of a Report. If the command approves or rejects a run, it returns that run's ID.
-func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (changed string, err error) {
+// response to S3 for the caller, in the Task field of a Report.
+func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (done run.Answered, err error) {
 	a, sub, err := d.query(ctx, runID, command, ref)
 	if err != nil {
-		return "", err
+		return done, err
 	}
 	var response any
 	switch command {
@@ -45,8 +45,11 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 		response, err = a.review(ctx, sub)
 		err = a.recorded(ctx, sub, err)
 		if sub.Decision != nil && sub.Decision.Verdict != "" {
-			changed = sub.Run
+			done.Changed = sub.Run
 		}
+	case tasks.Freeze:
+		response, err = a.freeze(ctx, sub)
+		done.Audit = a.audit
 	case tasks.StateList:
 		response, err = a.listStacks(ctx)
 	case tasks.StackView:
@@ -55,13 +58,13 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 		response, err = audit.Search(ctx, d.Engine.Objects, *cmp.Or(sub.Search, &audit.Filter{}), d.Engine.Clock.Now())
 	}
 	if err != nil {
-		return "", err
+		return done, err
 	}
 	body, err := format.Marshal(response)
 	if err != nil {
-		return "", fmt.Errorf("encoding the response of run %s: %w", runID, err)
+		return done, fmt.Errorf("encoding the response of run %s: %w", runID, err)
 	}
-	return changed, d.Reports.Finished(ctx, request.Request{RunID: runID, Admitted: request.Admitted{From: ref.Key}}, request.TaskReport{Body: body})
+	return done, d.Reports.Finished(ctx, request.Request{RunID: runID, Admitted: request.Admitted{From: ref.Key}}, request.TaskReport{Body: body})
 }
 
 // query reads the admission policy and the caller's uploaded request. It serves the commands that deploy nothing, such as cancel.
@@ -70,7 +73,11 @@ func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, 
 	if !ok || p.who.Principal == "" {
 		return nil, Submission{}, rejection(codes.NotAdmitted, "the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
 	}
-	policy, err := ReadPolicy(ctx, d.Engine.Objects)
+	read := readPolicyInForce
+	if command == runlog.CommandCancel { // No freeze binds it, so damaged freezes must not either.
+		read = ReadPolicy
+	}
+	policy, err := read(ctx, d.Engine.Objects)
 	if err != nil {
 		return nil, Submission{}, err
 	}

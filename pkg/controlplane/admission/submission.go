@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
@@ -116,6 +117,8 @@ type Submission struct {
 	Search *audit.Filter `json:"search,omitempty"`
 	// View is the web console's query, if Command is tasks.StackView.
 	View *stackview.Query `json:"view,omitempty"`
+	// Freeze is set if Command is tasks.Freeze.
+	Freeze *freeze.Order `json:"freeze,omitempty"`
 }
 
 // Stack is one stack of a submission.

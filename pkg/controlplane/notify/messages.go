@@ -125,6 +125,12 @@ func freezeLines(f *runlog.Failure) []string {
 	return []string{"Freeze: " + texts.JoinNonEmpty(": ", f.Summary, f.Detail)}
 }
 
+// freezeMessage quotes the audit record, in which the control plane has described the order.
+func (n *Notifier) freezeMessage(e runlog.Event) message {
+	lines := []string{withName(audit.Requester(e.Audit), e.Audit.Name) + " " + e.Audit.Message, ""}
+	return n.compose("a freeze has changed", lines, "To see the freezes of your stacks, run:", diag.Slipway("rollout list"))
+}
+
 // driftMessage is for a scheduled check, which has one stack.
 func (n *Notifier) driftMessage(e runlog.Event) message {
 	stacks := stacksOf(e)

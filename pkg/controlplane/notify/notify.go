@@ -98,6 +98,9 @@ func (n *Notifier) RunEvents(ctx context.Context, events []runlog.Event) {
 			both.message = n.approvalMessage(e, asked)
 			both.attributes = about(kindApproval, awaitingReview(e, asked))
 			both.Waiting = e.RunID
+		case e.Command == tasks.Freeze && e.Result == runlog.ResultSucceeded && e.Audit != nil:
+			both.message = n.freezeMessage(e)
+			both.attributes = about(kindFreeze, nil)
 		case n.failureIsAnnounced(ctx, e):
 			both.message = n.failureMessage(e)
 			both.attributes = about(kindFailure, stacksOf(e))

@@ -20,6 +20,7 @@ const (
 	kindDrift    = "drift-detected"
 	kindRollout  = "rollout-finished"
 	kindRevert   = "revert-finished"
+	kindFreeze   = "freeze-changed"
 	kindPreview  = "preview-expiring"
 )
 

@@ -42,7 +42,7 @@ func Undeployed(p admission.Policy, now time.Time, list func() ([]addrs.StackRef
 		}
 
 		next := "Correct the pattern, unless it is for stacks that you will deploy later."
-		if meant := closestPattern(g.pattern, values); meant != "" {
+		if meant := closestPattern(g.pattern, g.candidates(p, deployed)); meant != "" {
 			next = fmt.Sprintf("Did you mean %q?", meant)
 		}
 		found = append(found, warning("pattern_matches_no_stack", fmt.Sprintf("%q in %q matches no deployed stack", g.pattern, g.key),
@@ -67,6 +67,23 @@ type guardPattern struct {
 	selector
 	pattern string
 	owners  []string
+}
+
+// candidates returns the values that the pattern may have meant. The name of a stack in another account is not among them.
+func (g guardPattern) candidates(p admission.Policy, deployed []addrs.StackRef) []string {
+	if g.key == byName.key {
+		deployed = slices.DeleteFunc(slices.Clone(deployed), func(s addrs.StackRef) bool { return !g.concerns(p, s.Account) })
+	}
+	return collections.SortUnique(collections.Map(deployed, g.value))
+}
+
+// concerns reports whether a rule or a freeze with the pattern may apply in an account.
+func (g guardPattern) concerns(p admission.Policy, account string) bool {
+	applies := func(stacks, accounts []string) bool {
+		return slices.Contains(stacks, g.pattern) && (len(accounts) == 0 || texts.MatchesAny(accounts, account))
+	}
+	return slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return applies(r.Stacks, r.Accounts) }) ||
+		slices.ContainsFunc(p.Freezes, func(f freeze.Freeze) bool { return applies(f.Stacks, f.Accounts) })
 }
 
 // guardPatterns returns each pattern of the guards once. It leaves out "*", which has no typo, and the patterns that Check reports.

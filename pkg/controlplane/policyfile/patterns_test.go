@@ -165,6 +165,7 @@ func TestPatternsAreComparedWithTheDeployedStacks(t *testing.T) {
 		"a Stage in lower case":        {withApproval(`"stacks": ["prod"]`), `Did you mean "Prod-*"?`},
 		"lower case beside a match":    {withFreeze(`"stacks": ["Dev-*", "prod-*"]`), `Did you mean "Prod-*"?`},
 		"a misspelled name":            {withApproval(`"stacks": ["Prod-Apo"]`), `Did you mean "Prod-Api"?`},
+		"a stack of another account":   {withApproval(`"stacks": ["dev*"], "accounts": ["444455556666"]`), correct},
 		"only a nested stack":          {withFreeze(`"stacks": ["*Inner"]`), correct},
 		"a similar account":            {withApproval(`"stacks": ["*"], "accounts": ["444455556667"]`), correct},
 		"a misspelled region":          {withFreeze(`"regions": ["eu-wset-1"]`), `Did you mean "eu-west-1"?`},

@@ -1,5 +1,5 @@
-// Package freeze implements the freezes of the admission policy. A freeze is a period in which a control plane refuses changes to some
-// stacks, whatever the policy's rules allow.
+// Package freeze implements the freezes of the admission policy and of its callers. A freeze is a period in which a control plane refuses
+// changes to some stacks, whatever the policy's rules allow.
 //
 // A request is checked when it is admitted, when it is approved, and at the gate, which is the last step before a run changes anything. A
 // run that has passed the gate finishes.
@@ -149,7 +149,7 @@ func (l List) next(requester string, stacks []addrs.StackRef, now time.Time) *Ma
 // Refusal returns the error of a request for frozen stacks. It returns nil if m is nil.
 func (m *Match) Refusal() diag.Diagnostics {
 	return m.Diagnostics(diag.Error, "Nothing was changed. Try again after that time, or ask an administrator of the control plane for an exception. "+
-		"Rollbacks and the reverts of rollouts work during a freeze.")
+		"Rollbacks and reverts work during a freeze.")
 }
 
 // maxNamedStacks limits how many stacks a message names.

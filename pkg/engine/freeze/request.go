@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -90,8 +91,17 @@ func Warn(ctx context.Context, objects objectstore.Store, clk clock.Clock, req r
 	return coming.diagnostics(diag.Warning, "will be frozen from "+coming.From, refuses+" in that time, even if it was approved earlier."), nil
 }
 
-// Read returns the freezes of the stored admission policy. It ignores the other fields, because package admission imports the engine.
+// Read returns the freezes of the stored admission policy, and those of the callers.
 func Read(ctx context.Context, objects objectstore.Store) (List, error) {
+	lists, err := parallel.Map([]func(context.Context, objectstore.Store) (List, error){ofPolicy, OfCallers},
+		func(read func(context.Context, objectstore.Store) (List, error)) (List, error) {
+			return read(ctx, objects)
+		})
+	return slices.Concat(lists...), err
+}
+
+// ofPolicy ignores the other fields of the admission policy, because package admission imports the engine.
+func ofPolicy(ctx context.Context, objects objectstore.Store) (List, error) {
 	obj, err := objects.Get(ctx, layout.PolicyKey)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, nil

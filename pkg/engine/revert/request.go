@@ -203,7 +203,7 @@ func (s Store) loadFiles(ctx context.Context, one *selected, at int) error {
 
 	files, err := parallel.Map(crossed, func(v deployed.Version) (*File, error) {
 		f, err := s.fileOf(ctx, one, v)
-		if _, refused := errors.AsType[diag.Diagnostics](err); refused && v != crossed[0] {
+		if _, refused := errors.AsType[diag.Diagnostics](err); refused && v.File != crossed[0].File {
 			return nil, nil // A later version only has newer entries of the same resources.
 		}
 		return f, err

@@ -135,12 +135,14 @@ func (c *choice) sourceOf(v deployed.Version, stacks []*History) deployed.Source
 	if c.to != "" {
 		return *cmp.Or(v.Named(c.to), &v.Source)
 	}
-	if v.Repeat == nil || v.Repeat.ID() == c.undoes {
+
+	at := slices.IndexFunc(v.Repeats, func(s deployed.Source) bool { return s.ID() != c.undoes })
+	if at < 0 {
 		return v.Source
 	}
 
 	// A revert of other stacks may have left the repeating rollout behind.
-	last := *v.Repeat
+	last := v.Repeats[at]
 	for _, h := range stacks {
 		for _, other := range h.Versions {
 			if other.Revert != nil && other.Time.After(last.Time) {

@@ -38,8 +38,16 @@ type Admission interface {
 type Queries interface {
 	// Handles reports whether a command is a query.
 	Handles(command runlog.Command) bool
-	// Answer reports the response to the caller. It is idempotent, and returns the run that the query has changed, if any.
-	Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (changed string, err error)
+	// Answer reports the response to the caller. It is idempotent.
+	Answer(ctx context.Context, runID string, command runlog.Command, ref execution.UploadRef) (Answered, error)
+}
+
+// Answered says what a query has done besides its response.
+type Answered struct {
+	// Changed is the run that the query has changed, if any.
+	Changed string
+	// Audit is nil if the query's record needs only its caller.
+	Audit *runlog.Audit
 }
 
 // Denial is the refusal of a query or a cancellation that the audit trail has to record. Other refusals of those may come before the
@@ -269,19 +277,21 @@ func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload proven
 
 // answerQuery responds to a query, and wakes the run that it has changed.
 func (e *Engine) answerQuery(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
-	changed, err := e.Queries.Answer(ctx, h.RunID, h.Command, upload.UploadRef)
+	done, err := e.Queries.Answer(ctx, h.RunID, h.Command, upload.UploadRef)
 	if err != nil {
 		return e.refuseUpload(ctx, h, err)
 	}
-	if changed != "" {
-		e.wakeAtGate(ctx, changed)
+	if done.Changed != "" {
+		e.wakeAtGate(ctx, done.Changed)
 	}
+
+	h.Audit = done.Audit
 	return e.closeQuery(ctx, h, upload)
 }
 
 // closeQuery closes a run that had nothing to do after its admission.
 func (e *Engine) closeQuery(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
-	h.Audit = &runlog.Audit{Principal: upload.caller}
+	h.Audit = cmp.Or(h.Audit, &runlog.Audit{Principal: upload.caller})
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	if _, err := e.closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {
 		return step.Step{}, err

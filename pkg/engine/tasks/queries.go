@@ -15,3 +15,6 @@ const (
 	// Audit is the command that searches the audit trail. The trail contains only the summaries of runs, which every caller may read.
 	Audit runlog.Command = "audit"
 )
+
+// Freeze begins or ends a freeze. A control plane executes it immediately too, but a rule must list it.
+const Freeze runlog.Command = "freeze"

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/unused"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/activity"
@@ -152,6 +153,8 @@ type Queries interface {
 	View(ctx context.Context, q stackview.Query) (stackview.Response, error)
 	// Audit searches the audit trail.
 	Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error)
+	// Freeze begins or ends a freeze of the stacks of the caller's rules.
+	Freeze(ctx context.Context, caller string, o freeze.Order) (freeze.Outcome, error)
 	// LatestRollout returns the ID of the newest rollout with a stack that the caller's admission rules cover, or "" if there is none.
 	LatestRollout(ctx context.Context) (string, error)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -46,6 +47,14 @@ func (q queries) View(ctx context.Context, query stackview.Query) (stackview.Res
 // Audit implements plane.Queries.
 func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error) {
 	return submitQuery[[]runlog.Header](ctx, q.plane, tasks.Audit, func(s *admission.Submission) { s.Search = &f })
+}
+
+// Freeze implements plane.Queries.
+func (q queries) Freeze(ctx context.Context, caller string, o freeze.Order) (freeze.Outcome, error) {
+	return submitQuery[freeze.Outcome](ctx, q.plane, tasks.Freeze, func(s *admission.Submission) {
+		s.Caller = caller
+		s.Freeze = &o
+	})
 }
 
 // LatestRollout implements plane.Queries.

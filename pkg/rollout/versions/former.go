@@ -133,8 +133,8 @@ func (f *Former) addTo(h *revert.History, now State) {
 
 	converted := f.converted()
 	if len(newer) == 0 || (changesNothing(newer) && f.stillRuns(now)) {
-		if len(newer) > 0 && newer[0].Rollout != "" {
-			converted[0].Repeat = cmp.Or(newer[0].Repeat, &newer[0].Source)
+		if len(newer) > 0 {
+			converted[0].Repeats = slices.DeleteFunc(h.Deploys(), func(s deployed.Source) bool { return s.Rollout == "" })
 		}
 		h.Versions = converted
 		f.describePresent(h, now)

@@ -64,7 +64,7 @@ func history(stack, events string) Observed {
 			runs.Partly = &source
 		case "=":
 			runs.Has = &source
-			runs.Versions[0].Repeat = &source
+			runs.Versions[0].Repeats = slices.Insert(runs.Versions[0].Repeats, 0, source)
 		default:
 			runs.Has = &source
 			runs.Partly = nil
@@ -101,6 +101,7 @@ func TestARevertChoosesAmongAllDeploys(t *testing.T) {
 		"a stack that it has not changed":         {"a b c", "a b= c=", "", "web>b data>a as b"},
 		"a rollout without changes":               {"a b c=", "a b c=", "", "web>a data>a as a"},
 		"the name of a rollout without changes":   {"a b= c", "a b= c", "b", "web>a data>a as b"},
+		"the name of an earlier one":              {"a b= c= d", "a b= c= d", "b", "web>a data>a as b"},
 		"a version whose stage has failed":        {"a b? c", "a b? c", "", "web>b* data>b* as b"},
 		"a new stack":                             {"b", "a b", "", "web stays data>a as a"},
 		"a hotfix":                                {"a b C", "a b", "", "web>b* as b"},

@@ -96,9 +96,7 @@ func (s Source) Supplier() string {
 // Deploys returns the deploys that have made or repeated the versions, newest first.
 func (r *Record) Deploys() (sources []Source) {
 	for _, v := range r.Versions {
-		if v.Repeat != nil {
-			sources = append(sources, *v.Repeat)
-		}
+		sources = append(sources, v.Repeats...)
 		sources = append(sources, v.Source)
 	}
 	return sources

@@ -17,6 +17,7 @@ const (
 	KeptAfterPrune = 7 * 24 * time.Hour
 
 	maxRolledBack = 5
+	maxRepeats    = 5
 )
 
 // Version is a successful deploy that has changed a stack.
@@ -32,14 +33,14 @@ type Version struct {
 	Found bool `json:"found,omitempty"`
 	// Watch is that of runlog.Provenance.
 	Watch string `json:"watch,omitempty"`
-	// Repeat is the last deploy of a rollout that has found the stack at this version, and has changed nothing.
-	Repeat *Source `json:"repeat,omitempty"`
+	// Repeats are the last deploys of rollouts that have found the stack at this version, and have changed nothing, newest first.
+	Repeats []Source `json:"repeats,omitempty"`
 }
 
 // Named returns the deploy that has made or repeated the version and has an ID, or nil.
 func (v Version) Named(id string) *Source {
-	if v.Repeat != nil && v.Repeat.ID() == id {
-		return v.Repeat
+	if at := slices.IndexFunc(v.Repeats, func(s Source) bool { return s.ID() == id }); at >= 0 {
+		return &v.Repeats[at]
 	}
 	if v.ID() == id {
 		return &v.Source
@@ -121,7 +122,8 @@ func (r *Record) addRepeat(source *Source) {
 	}
 
 	r.Versions = slices.Clone(r.Versions)
-	r.Versions[0].Repeat = source
+	earlier := slices.DeleteFunc(slices.Clone(r.Versions[0].Repeats), func(s Source) bool { return s.ID() == source.ID() })
+	r.Versions[0].Repeats = slices.Concat([]Source{*source}, earlier[:min(len(earlier), maxRepeats-1)])
 }
 
 func (r *Record) setVersions(newest Version, earlier []Version) {

@@ -435,6 +435,11 @@ var (
 		Access:   Access{Rollout: Read},
 		Contents: "the [admission policy](../reference/admission.md)",
 	})
+	Freezes = add(Entry{
+		Pattern:  "slipway/freezes.json",
+		Access:   Access{Rollout: Read},
+		Contents: "the [freezes](../reference/admission.md#freezes) that callers have begun with `slipway freeze`",
+	})
 	// DigestKey is created on first use. Provisioners use the key to compute digests of secret attributes, and rollouts use it to derive
 	// execution names.
 	DigestKey = add(Entry{

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
@@ -110,8 +111,11 @@ func (st *Stack) load(ctx context.Context) error {
 	return nil
 }
 
-// check refuses a stack whose role can't be assumed, or whose state has changed since the dry run. `state rm` needs no role,
-// because it sends no request to the stack's account, which may have been closed.
+// onlyInBucket are the commands that send no request to a stack's account, which may have been closed.
+var onlyInBucket = []runlog.Command{tasks.StateRemove, tasks.StateVersions, tasks.StateRestore}
+
+// check refuses a stack whose role can't be assumed, or whose state has changed since the dry run. The commands of
+// onlyInBucket need no role.
 func (st *Stack) check(ctx context.Context) error {
 	s := st.session
 	key := runstore.StackID(st.StackRef)
@@ -125,7 +129,7 @@ func (st *Stack) check(ctx context.Context) error {
 	if was, shown := s.taskOptions().Seen[key]; shown && was != etag {
 		return st.Refusal(codes.StalePlan, "", "the state of stack "+st.Name+" has changed since it was shown", "Run the command again.")
 	}
-	if s.Planner.Roles != nil && s.Request.Command != tasks.StateRemove {
+	if s.Planner.Roles != nil && !slices.Contains(onlyInBucket, s.Request.Command) {
 		problem, err := s.Planner.Roles.Check(st.Context(ctx), st.Account)
 		if err != nil {
 			return err
