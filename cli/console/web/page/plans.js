@@ -103,7 +103,8 @@ const stake = (title, shade, items) =>
 
 /** The plan has the whole of a long grant. @param {Permission} p */
 function gain(p) {
-  const few = (/** @type {string[]} */ list) => joined(" ", list.slice(0, 3).join(", "), list.length > 3 && `and ${list.length - 3} more`);
+  const few = (/** @type {string[]} */ list) =>
+    joined(" ", list.slice(0, 3).join(", "), list.length > 3 ? `and ${list.length - 3} more` : "");
   return html`<b>${few(p.who)}</b> ${p.verb} <code>${few(p.actions)}</code>${p.on && html` on <code>${few(p.on)}</code>`}`;
 }
 
@@ -114,11 +115,7 @@ const lossesOf = (plans) => [...new Set(plans.flatMap((p) => p.losses ?? []))];
 export function stakes(plans) {
   const gains = plans.flatMap((p) => p.permissions ?? []).filter((p) => p.gains);
   return html`${stake("Needs your consent", "bad", lossesOf(plans).map(withCode))}
-    ${stake(
-      "Gains access",
-      "warn",
-      gains.map(gain),
-    )}`;
+    ${stake("Gains access", "warn", gains.map(gain))}`;
 }
 
 /** The question before a decision that accepts losses, or "". @param {StepPlan[]} plans */
