@@ -27,7 +27,9 @@ import (
 //   - After a revert, no deploy changes a reverted stack without consent.
 func TestRandomWalksOfVersions(t *testing.T) {
 	const steps = 12
-	for _, seed := range walkSeeds(t) {
+	// In this walk, a rollout declares an export again that a revert has kept for its importer. That made no version.
+	const keptExport = 180018
+	for _, seed := range append(walkSeeds(t), keptExport) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			w := &versionWalk{revertWalk: &revertWalk{

@@ -31,6 +31,8 @@ type Version struct {
 	// First is true if no successful deploy was recorded before. Found is true for an oldest version whose deploy has changed nothing.
 	First bool `json:"first,omitempty"`
 	Found bool `json:"found,omitempty"`
+	// Surplus is that of runlog.NewVersion. A template that declares those again is another version, although its deploy changes nothing.
+	Surplus bool `json:"surplus,omitempty"`
 	// Watch is that of runlog.Provenance.
 	Watch string `json:"watch,omitempty"`
 	// Repeats are the last deploys of rollouts that have found the stack at this version, and have changed nothing, newest first.
@@ -73,7 +75,10 @@ func (r *Record) Overtaken(stateETag, inputs string) bool {
 // NeedsVersion reports whether even a deploy without changes makes a version, because none may describe the state that it has found. A
 // refactor, for example, leaves nothing to do for the deploy of the new template. r may be nil.
 func (r *Record) NeedsVersion(foundETag string) bool {
-	return r == nil || len(r.Versions) == 0 || !r.Versions[0].Available() || r.Partly != nil || r.StateETag != foundETag
+	if r == nil || len(r.Versions) == 0 {
+		return true
+	}
+	return !r.Versions[0].Available() || r.Versions[0].Surplus || r.Partly != nil || r.StateETag != foundETag
 }
 
 // Expired reports whether the record belongs to a pruned stack whose versions are no longer kept.
@@ -88,7 +93,7 @@ func (r *Record) addVersion(h runlog.Header, source Source) {
 		return
 	}
 
-	v := Version{Source: source, File: h.Root, Content: made.Content, First: r.Has == nil, Watch: h.Provenance.Watch}
+	v := Version{Source: source, File: h.Root, Content: made.Content, First: r.Has == nil, Surplus: made.Surplus, Watch: h.Provenance.Watch}
 	earlier := r.Versions
 	if len(earlier) == 0 {
 		v.Found = made.Unchanged
@@ -101,6 +106,8 @@ func (r *Record) addVersion(h runlog.Header, source Source) {
 	switch {
 	case newest.File == v.File:
 	case direct && v.Revert == nil && v.Available() && v.Content == newest.Content: // The deploy has only finished a cleanup or a wait.
+		r.Versions = slices.Clone(earlier)
+		r.Versions[0].Surplus = v.Surplus
 	case direct && made.Unchanged && !newest.Available(): // The deploy supplies the missing file.
 		newest.File = v.File
 		newest.Content = v.Content

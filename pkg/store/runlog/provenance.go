@@ -71,4 +71,6 @@ type NewVersion struct {
 	Content string `json:"content,omitempty"`
 	// Unchanged is true if the deploy has found the stack as the version describes it.
 	Unchanged bool `json:"unchanged,omitempty"`
+	// Surplus is true if the state still had resources or exports that the template has dropped.
+	Surplus bool `json:"surplus,omitempty"`
 }

@@ -49,7 +49,7 @@ func (c *closing) startVersion(ctx context.Context) (wait func()) {
 			made.Made = err == nil && record.NeedsVersion(h.Footprint.FoundETag)
 		}
 		if made.Made {
-			made.Content, failure = c.storeVersion(ctx, h, c.req, file, saved)
+			failure = c.storeVersion(ctx, h, c.req, file, saved, &made)
 		}
 	}()
 
@@ -74,28 +74,30 @@ func (c Closer) VersionOfIdle(ctx context.Context, h *runlog.Header, req request
 
 	made := runlog.NewVersion{Made: true, Unchanged: true}
 	if err == nil {
-		made.Content, err = c.storeVersion(ctx, *h, req, file, saved)
+		err = c.storeVersion(ctx, *h, req, file, saved, &made)
 	}
 	noteVersion(h, made, err)
 }
 
 func (c Closer) records() deployed.Store { return deployed.Store{States: c.States} }
 
-// storeVersion stores the file of a version, given the stack's state. It may change saved.
-func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.Request, file planner.File, saved *state.Record) (string, error) {
+// storeVersion stores the file of a version, given the stack's state, and describes it in made. It may change saved.
+func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.Request, file planner.File, saved *state.Record, made *runlog.NewVersion) error {
 	reading := parallel.Start(func() (*template.Template, error) { return runstore.Template(ctx, c.Objects, file.TemplateKey) })
 	nested, nestedErr := workingstate.LoadNested(ctx, c.States, h.State(), saved)
 	t, err := reading.Result()
 	if err := cmp.Or(err, nestedErr); err != nil {
-		return "", err
+		return err
 	}
 	if t == nil { // The read's goroutine was ended before it could return.
-		return "", errors.New("the template was not read")
+		return errors.New("the template was not read")
 	}
 
 	// The state may still have removed resources, whose deletion is deferred or postponed.
+	made.Surplus = len(file.KeptExports) > 0
 	for id := range saved.Resources {
 		if t.Resources[id] == nil || !t.Live(id, file.Facts.Conditions) {
+			made.Surplus = true
 			delete(saved.Resources, id)
 			removed := state.NestedStackName(h.Stack.Name, id)
 			maps.DeleteFunc(nested, func(name string, _ *workingstate.State) bool { return strings.HasPrefix(name+"~", removed+"~") })
@@ -112,7 +114,8 @@ func (c Closer) storeVersion(ctx context.Context, h runlog.Header, req request.R
 	for name, ws := range nested {
 		f.Add(name, ws.Persisted, ws.Generation)
 	}
-	return revert.Store{Records: c.records(), Vault: c.Sealing.Vault}.Put(ctx, h.Stack, h.Root, f)
+	made.Content, err = revert.Store{Records: c.records(), Vault: c.Sealing.Vault}.Put(ctx, h.Stack, h.Root, f)
+	return err
 }
 
 func noteVersion(h *runlog.Header, made runlog.NewVersion, failure error) {
