@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,6 +76,7 @@ func TestADetachedDeployNamesTheConsoleAndAPendingApproval(t *testing.T) {
 		"it waits for an approval": {later: awaiting, want: pending, without: unknown},
 		"the JSON says so":         {later: awaiting, flags: []string{"--json"}, want: `"needsApproval": true`, without: unknown},
 		"it begins":                {later: runlog.Header{Status: runlog.StatusOpen}, want: "Started run d1.", without: "approval"},
+		"it is verbose":            {later: awaiting, flags: []string{"--verbose"}, want: pending, without: unknown},
 		"it plans for long":        {later: runlog.Header{Status: runlog.StatusNew}, want: unknown, without: pending},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -83,7 +85,10 @@ func TestADetachedDeployNamesTheConsoleAndAPendingApproval(t *testing.T) {
 			args := []string{"deploy", "--app", planeAssembly(t), "--parameters", "StateBucketName=b", "--yes", "--detach", "--plane", "blue"}
 			code, output := executeOn(t, p, append(args, c.flags...)...)
 			output = strings.Join(strings.Fields(output), " ")
-			for _, want := range []string{c.want, "`slipway console d1 --plane=blue`", "https://console.example/d1"} {
+			if linked := strings.Contains(output, "https://console.example/d1"); linked != slices.Contains(c.flags, "--verbose") {
+				t.Errorf("the link to Step Functions is printed: %v, with the flags %q", linked, c.flags)
+			}
+			for _, want := range []string{c.want, "`slipway console d1 --plane=blue`"} {
 				if code != ExitDone || !strings.Contains(output, want) || strings.Contains(output, c.without) {
 					t.Errorf("the exit code is %d, want %q and not %q in: %s", code, want, c.without, output)
 				}

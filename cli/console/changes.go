@@ -32,6 +32,9 @@ type pastChange struct {
 	Key string `json:"key,omitempty"`
 	// Effect is empty if the change was applied.
 	Effect runchanges.Effect `json:"effect,omitempty"`
+
+	// formerName is the Name that a moved resource had.
+	formerName string
 }
 
 const (
@@ -165,9 +168,10 @@ func (l *changeList) addMoves(ctx context.Context) error {
 			seen[key] = true
 
 			shown := cmp.Or(top.Stack, to)
-			l.out.Changes = append(l.out.Changes, pastChange{change: change{
+			former := runchanges.NameOf(e.Move.From, shown.Name)
+			l.out.Changes = append(l.out.Changes, pastChange{formerName: former, change: change{
 				Stack: l.title(shown), Name: runchanges.NameOf(e.Move.To, shown.Name), Type: e.ResourceType, Action: tasks.Moved,
-				LogicalID: e.Move.To.LogicalID, Notes: []string{"from " + runchanges.NameOf(e.Move.From, shown.Name)},
+				LogicalID: e.Move.To.LogicalID, Notes: []string{"from " + former},
 			}})
 		}
 	}

@@ -125,9 +125,7 @@ func byRisk(p spec.Plan, shown planview.Shown) stepPlan {
 	}
 	names := constructnames.OfPlans(p.Stacks...)
 	for _, l := range planrisk.Losses(p.Stacks) {
-		if !slices.Contains(out.Losses, l.Summary) {
-			out.Losses = append(out.Losses, l.Summary)
-		}
+		out.Losses = append(out.Losses, l.Summary)
 	}
 	notCompared := planrisk.Of(p.Stacks).NotCompared
 	for _, n := range notCompared {

@@ -76,7 +76,7 @@ func whyNoPlan(h runlog.Header) error {
 			return diag.Diagnostics{d}
 		}
 	}
-	return diag.Errorf("the revert could not be planned", "run "+h.RunID+" ended as "+string(h.Result))
+	return diag.Errorf("the revert could not be planned", "run "+h.RunID+" ended as "+string(h.Result)).WithCode("plan_failed")
 }
 
 // revert starts the revert, and returns its run. It outlasts the console.

@@ -113,15 +113,28 @@ func (s *Server) searchTerms(ctx context.Context, r *http.Request) (any, error) 
 		return nil, fmt.Errorf("searching the changes of the runs: %w", err)
 	}
 
+	return termsOf(ids, diffs), nil
+}
+
+// termsOf returns the words of some runs' diffs, which come newest first. A change is also found by the later names of its resource.
+func termsOf(ids []string, diffs []runDiff) map[string][]string {
 	terms := map[string][]string{}
+	laterNames := map[string][]string{}
 	for i, id := range ids {
 		var words []string
 		for _, c := range diffs[i].Changes {
 			words = append(words, c.Stack, c.Name, c.LogicalID, c.Type, c.Action, string(c.Effect))
 			words = append(words, c.Notes...)
+			words = append(words, laterNames[c.Name]...)
 			words = append(words, collections.Map(c.Properties, func(d difference) string { return d.Path })...)
 		}
 		terms[id] = collections.SortUnique(words)
+
+		for _, c := range diffs[i].Changes {
+			if c.formerName != "" {
+				laterNames[c.formerName] = append([]string{c.Name}, laterNames[c.Name]...)
+			}
+		}
 	}
-	return terms, nil
+	return terms
 }

@@ -225,6 +225,7 @@ export interface StoryEvent {
   result?: string;
   by?: string;
   versionId?: string;
+  requestMessage?: string;
   steps?: StepData[];
   standing?: string;
 }

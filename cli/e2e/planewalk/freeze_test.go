@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/clitest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -50,7 +51,9 @@ func TestACallersFreezeRefusesDeploysUntilItIsEnded(t *testing.T) {
 			t.Error("a deploy has passed during the freeze")
 		}
 
-		w.check(w.run(approver, nil, "freeze", "--end").err())
+		ended := w.run(approver, nil, "freeze", "--end", "--json")
+		w.check(ended.err())
+		w.check(shapes.CheckPrinted("freeze", []byte(ended.stdout)))
 		if w.isRefused() {
 			t.Error("a deploy is refused after the freeze")
 		}

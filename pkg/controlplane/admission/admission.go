@@ -429,7 +429,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		return req, err
 	}
 	if req.Options.Revert != nil {
-		a.admitRevert(&req, approvals)
+		a.admitRevert(&req, approvals, sub.Chosen)
 	}
 	req.From = a.ref.Key
 	req.Audit = a.audit

@@ -4,11 +4,12 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-func TestAnAsteriskAllowsEveryCommandExceptApproving(t *testing.T) {
+func TestAnAsteriskAllowsEveryCommandExceptApprovingAndFreezing(t *testing.T) {
 	p, err := ParsePolicy([]byte(`{"version": 1, "rules": [
 		{"principals": ["AIDATEAM"], "stacks": ["*"], "commands": ["*"], "approval": {"by": ["AIDALEAD"]}},
 		{"principals": ["AIDALEAD"], "stacks": ["*"], "commands": ["*", "approve"]}]}`))
@@ -24,8 +25,8 @@ func TestAnAsteriskAllowsEveryCommandExceptApproving(t *testing.T) {
 	}
 	for _, name := range knownCommands() {
 		command := runlog.Command(name)
-		check("AIDATEAM", command, request.Options{}, command != CommandApprove)
-		check("AIDALEAD", command, request.Options{}, true)
+		check("AIDATEAM", command, request.Options{}, command != CommandApprove && command != tasks.Freeze)
+		check("AIDALEAD", command, request.Options{}, command != tasks.Freeze)
 	}
 	check("AIDATEAM", runlog.CommandDeploy, request.Options{ImportExisting: true}, true)
 	check("AIDATEAM", runlog.CommandDeploy, request.Options{NoRollback: true}, false)

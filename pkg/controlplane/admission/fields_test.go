@@ -90,6 +90,8 @@ var harmlessFields = map[string]string{
 	"it needs a dry run, which shows only stacks whose plan a rule allows": `tasks.RefactorInput: write file`,
 	"the caller's rules for each stack decide what the response has of it": `admission.Submission: view
 		stackview.Query: subject stacks runs`,
+	"a rule must list the command freeze, and that rule selects the stacks": `admission.Submission: freeze
+		freeze.Order: end until reason`,
 	"it selects among run headers, which all callers may read": `admission.Submission: search
 		audit.Filter: runId since until by approvedBy role commit assembly option stack except limit
 		addrs.StackRef: account region name`,
@@ -183,7 +185,7 @@ func TestASourceIdentityFitsThePatternOfSTS(t *testing.T) {
 func TestOnlyARuleThatNamesAControlPlanesStackLetsCallersChangeIt(t *testing.T) {
 	named := Open()
 	named.Rules[0].Stacks = []string{"SlipwayControlPlane-blue"}
-	for _, command := range knownCommands() {
+	for _, command := range Open().Rules[0].Commands {
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.Command(command), Stack: addrs.StackRef{Name: "SlipwayControlPlane-blue"}}
 		if _, no := Open().Decide(ask); (no != nil) != tasks.Changes(ask.Command) {
 			t.Errorf("the pattern * decides on %s: %v", command, no)

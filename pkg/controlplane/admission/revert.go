@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -24,7 +25,7 @@ func (a Ask) reverts() bool {
 
 // admitRevert completes the audit record of a revert, and allows its moves. They return to an admitted version, and each stack that gives
 // a resource back is among the selected ones. approvals has what the rules demand for those.
-func (a *uploadAdmission) admitRevert(req *request.Request, approvals map[addrs.StackRef]*request.Approval) {
+func (a *uploadAdmission) admitRevert(req *request.Request, approvals map[addrs.StackRef]*request.Approval, chosen *revert.Chosen) {
 	a.audit.Revert = req.Audit.Revert
 	a.audit.Commit = req.Audit.Commit
 	a.audit.Subject = req.Audit.Subject
@@ -32,6 +33,10 @@ func (a *uploadAdmission) admitRevert(req *request.Request, approvals map[addrs.
 
 	req.Moves.Rights = map[string]request.MoveRights{}
 	for stack, needed := range approvals {
+		if needed != nil && chosen != nil && chosen.NeedsApproval {
+			approvals[stack] = &request.Approval{Seconds: needed.Seconds}
+		}
+
 		ofRefactor := toRequest(a.policy.approvalsOfRefactor(a.uploadKey.who, stack, a.admitter.Account)...)
 		req.Moves.Rights[stack.String()] = request.MoveRights{Approval: cmp.Or(needed, ofRefactor)}
 	}

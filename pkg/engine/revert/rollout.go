@@ -186,6 +186,8 @@ func (h *History) discardsHotfix(at int) bool {
 // Chosen is what a rollout gives Store.Complete.
 type Chosen struct {
 	Decision
+	// NeedsApproval is true if the rollout has left its own question to the admission rules. Their approval then applies to any plan.
+	NeedsApproval bool
 	// Histories has all stacks of the request.
 	Histories map[addrs.StackRef]*History
 	// Converted has the files of each stack's converted versions, by deployed.Source.Version. Only the one to return to needs its Stack.

@@ -94,7 +94,11 @@ func TestARevertDoesNotReleaseTheStoreThatItUsesAgain(t *testing.T) {
 	w.failed(w.deploy(failingStoreAt("two"), noRollback))
 	replacement := w.storeOf("App")
 
-	h := w.succeeded(w.finish(w.submit(order{template: storeAt("one"), change: func(req *request.Request) { req.Stacks[0].Restore = spec }})), awaits(0))
+	revert := func(req *request.Request) {
+		req.Stacks[0].Restore = spec
+		req.Consented = []plan.Consent{{Stack: req.Stacks[0].StackRef, LogicalID: "Store", AnyPhysicalID: true}}
+	}
+	h := w.succeeded(w.finish(w.submit(order{template: storeAt("one"), change: revert})), awaits(0))
 
 	var file planner.File
 	if err := runstore.Get(t.Context(), w.objects, runstore.PlanKey(h.RunID), &file); err != nil {

@@ -94,3 +94,30 @@ func TestTheMovesOfARevertNeedTheApprovalOfARefactor(t *testing.T) {
 	revert.wantStatus("SUCCEEDED")
 	p.wantInProduction(before)
 }
+
+func TestARevertThatLosesDataNeedsOneApprovalOfItsRule(t *testing.T) {
+	const withLogs = `{"Resources":{
+		"Topic":{"Type":"AWS::SNS::Topic","Properties":{"DisplayName":"second"}},
+		"Logs":{"Type":"AWS::Logs::LogGroup"}}}`
+
+	for name, rule := range map[string]string{
+		"the rule applies to any plan":     deployWithApproval,
+		"the rule applies to another kind": `{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"]` + ifBroadening + `}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPipeline(t, false)
+			before := p.inProduction()
+			p.policy(`{"version":1,"rules":[` + deployAtOnce + `]}`)
+			p.mergeTemplate(withLogs, toProduction).wantStatus("SUCCEEDED")
+			p.policy(`{"version":1,"rules":[` + rule + `]}`)
+
+			revert := p.beginRevert("production")
+			revert.wantStatus("RUNNING")
+			p.wantLive(productionAccount, "second")
+			revert.approve()
+
+			revert.wantStatus("SUCCEEDED")
+			p.wantInProduction(before)
+		})
+	}
+}

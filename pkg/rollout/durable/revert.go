@@ -314,6 +314,7 @@ func (t *turn) deployReturn(ctx context.Context) error {
 		return err
 	}
 	w.Options.ForceStatefulRecreation = planrisk.NeedsForce(shown.Stacks)
+	w.Chosen.NeedsApproval = made.ByRule != nil
 	if len(t.j.Pending.Jobs) == 0 {
 		if err := t.reclaim(ctx, r); err != nil {
 			return err

@@ -190,15 +190,11 @@ func (t *turn) addRevertConsent(ctx context.Context, made stepPlan, req *request
 
 	// The plans of release 0.12.0 and earlier don't say what is inexact. Their requests for approval did.
 	marksInexact := slices.ContainsFunc(shown.Stacks, func(v plan.StackView) bool { return v.Revert != nil })
-	for i, s := range req.Stacks {
+	for _, s := range req.Stacks {
 		if !marksInexact {
 			req.Consented = append(req.Consented, plan.Consent{Stack: s.StackRef, PhysicalID: s.Return.Version})
 		}
-
-		switch {
-		case s.Approval != nil && made.ByRule != nil: // The rule may apply only to some kinds of plans.
-			req.Stacks[i].Approval = &request.Approval{Seconds: s.Approval.Seconds}
-		case slices.Contains(made.ByRule, s.StackRef):
+		if s.Approval == nil && slices.Contains(made.ByRule, s.StackRef) {
 			return spec.Failf(codes.RevertNotApproved, "the admission policy no longer names an approver for %s, so repeat the revert", s.StackRef)
 		}
 	}

@@ -124,7 +124,7 @@ func (t *turn) requestOfReturn(ctx context.Context, w Work, runID string) (reque
 		return request.Request{}, err
 	}
 
-	chosen := &revert.Chosen{Decision: w.Chosen.Decision, Histories: map[addrs.StackRef]*revert.History{}}
+	chosen := &revert.Chosen{Decision: w.Chosen.Decision, NeedsApproval: w.Chosen.NeedsApproval, Histories: map[addrs.StackRef]*revert.History{}}
 	for _, h := range versions.Histories(stacks) {
 		chosen.Histories[h.StackRef] = h
 	}

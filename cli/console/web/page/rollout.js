@@ -6,7 +6,7 @@ import { shortCommit } from "./cells.js";
 import { textGrid } from "./grid.js";
 import { Action, badge, clock, freshness, html, joined, lastWord, mark, moment, Title, withCode } from "./parts.js";
 import { href } from "./place.js";
-import { requesterOf } from "./requester.js";
+import { claimedMessage, requesterOf } from "./requester.js";
 import { RunApproval } from "./runapproval.js";
 import { Stages } from "./stages.js";
 
@@ -57,6 +57,7 @@ export function RolloutPage({ id }) {
     ${r.failure && html`<section class="notice bad" aria-label="Failures"><h2>${withCode(r.failure.error)}</h2><small>Reason: ${reasonText(r.failure.reason)}</small></section>`}
     ${r.paused && html`<p class="notice warn" role="alert">The process of this rollout has ended, so nothing continues it or watches its alarms. To resume it, run <kbd>slipway runs watch ${r.id}</kbd></p>`}
     ${r.runWait && html`<p class="notice warn" role="status">Run <a href=${href({ run: r.runWait.runId })}>${r.runWait.runId}</a> ${r.pending ? "waits for an approval." : html`waits: ${withCode(r.runWait.reason)}.`}</p>`}
+    ${!r.approval && claimedMessage(r.events[0]?.requestMessage)}
     ${r.reverts && revertResults(r.reverts)}
     <${Stages} rollout=${r} />
     ${r.approval && html`<${Approval} key=${r.approval.reply} rollout=${r} />`}
