@@ -268,6 +268,23 @@ func TestARevertMovesAResourceBackFromAnAddedStack(t *testing.T) {
 	w.wantQueues(1)
 }
 
+func TestARevertMovesAResourceBackFromAStackThatNoDeployHasChanged(t *testing.T) {
+	w := newGroupWorld(t)
+	w.synth("Shop", resourcesOf(plainQueue, plainTopic))
+	w.expect(0, deployApp)
+	queue := w.idInShop("Queue")
+	w.synth("Shop", resourcesOf(plainTopic), "Jobs", resourcesOf(plainQueue))
+	w.expect(0, "refactor --yes --move Shop.Queue=Jobs.Queue")
+	w.expect(0, deployApp)
+
+	w.expect(0, "revert Shop Jobs --yes")
+
+	if got := w.idInShop("Queue"); got != queue {
+		t.Errorf("the stack has the queue %s, want %s", got, queue)
+	}
+	w.wantQueues(1)
+}
+
 func TestARevertRestoresSecretsThatNoFileHasInClearText(t *testing.T) {
 	w := newGroupWorld(t)
 	app := func(tail, more string) {

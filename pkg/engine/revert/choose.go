@@ -57,6 +57,12 @@ func (h *History) runsNewest() bool {
 	return len(h.Versions) > 0 && !h.Unrecorded && h.Partly == nil && h.Pruned == nil
 }
 
+// MayHaveReceived reports whether a move may have given the stack all that it has. No deploy has changed such a stack, so a revert would
+// not look for resources in it.
+func (h *History) MayHaveReceived() bool {
+	return h.runsNewest() && h.Versions[0].Found && h.StateETag == h.ETag
+}
+
 // choice says which version each stack gets.
 type choice struct {
 	// undoes and to are those of runlog.Reversal.
@@ -66,7 +72,7 @@ type choice struct {
 	// added are the stacks that did not exist at that time. So are those in received, if a move has given them their first state. Only
 	// their resources show that.
 	added, received []*History
-	// skipped are the IDs of the later deploys that were rolled back.
+	// skipped are the IDs of the later deploys that have failed and left no change.
 	skipped []string
 }
 

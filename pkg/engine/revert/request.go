@@ -158,7 +158,7 @@ func (s Store) observe(ctx context.Context, stack request.Stack, now time.Time, 
 // load reads the nested stacks of a stack that takes part in the revert, and the files of the versions that it returns to or crosses.
 func (s Store) load(ctx context.Context, one *selected, c *choice) error {
 	at, returns := c.returns[one.History]
-	if !returns && !slices.Contains(c.added, one.History) && !slices.Contains(c.received, one.History) {
+	if !returns && !slices.Contains(c.added, one.History) && !slices.Contains(c.received, one.History) && !one.MayHaveReceived() {
 		return nil
 	}
 

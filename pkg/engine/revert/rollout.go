@@ -22,8 +22,9 @@ type Decision struct {
 	Left []addrs.StackRef `json:"left,omitempty"`
 }
 
-// Decide chooses the versions for `slipway rollout revert`. to is request.Revert.To. The error is diag.Diagnostics.
-func Decide(stacks []*History, to string) (Decision, error) {
+// Decide chooses the versions for `slipway rollout revert`. to is request.Revert.To. failed is the version of the last rollout if that has
+// failed without a change, and otherwise "". The error is diag.Diagnostics.
+func Decide(stacks []*History, to, failed string) (Decision, error) {
 	c, err := choose(stacks, to)
 	switch {
 	case err != nil:
@@ -32,6 +33,10 @@ func Decide(stacks []*History, to string) (Decision, error) {
 		return Decision{}, onlyAdded(c)
 	case len(c.returns) == 0:
 		return Decision{}, noEarlierVersion(stacks[0])
+	}
+
+	if failed != "" && !slices.Contains(c.skipped, failed) {
+		c.skipped = append(c.skipped, failed)
 	}
 	return c.decision(stacks, false), nil
 }
@@ -103,7 +108,7 @@ func (c *choice) decision(stacks []*History, automatic bool) Decision {
 
 	d.To = newest.Supplier()
 	for _, id := range c.skipped {
-		d.Warn(first, fmt.Sprintf("the deploy of version %s was rolled back, so the revert skips it, and replaces version %s with version %s", id, c.undoes, d.To))
+		d.Warn(first, fmt.Sprintf("the deploy of version %s has failed, so the revert skips it, and replaces version %s with version %s", id, c.undoes, d.To))
 	}
 
 	// A stack that the reverted rollout has left unchanged gets a deploy without changes, so that its record no longer names that rollout.

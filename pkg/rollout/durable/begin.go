@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
 
 // Begin stores a new rollout. It fails if the rollout's event receiver, or any of its functions or policies, can't be used. It is
@@ -217,13 +218,19 @@ func hasEnvironment(stacks []versions.Observed, name string) bool {
 // returnOf chooses the versions of one environment's stacks, and checks that the caller may deploy them.
 func (e *Engine) returnOf(ctx context.Context, o *spec.Order, stacks []versions.Observed) (spec.Return, error) {
 	environment := stacks[0].Environment()
+	pending := ""
 	if o.Revert.To == "" {
-		if err := e.refuseIfOpen(ctx, environment, versions.Pending(stacks)); err != nil {
-			return spec.Return{}, err
-		}
+		pending = versions.Pending(stacks)
+	}
+	if err := e.refuseIfOpen(ctx, environment, pending); err != nil {
+		return spec.Return{}, err
+	}
+	failed, err := e.ifFailed(ctx, pending)
+	if err != nil {
+		return spec.Return{}, err
 	}
 
-	decision, err := revert.Decide(versions.Histories(stacks), o.Revert.To)
+	decision, err := revert.Decide(versions.Histories(stacks), o.Revert.To, failed)
 	if why, refused := errors.AsType[diag.Diagnostics](err); refused {
 		why[0].Detail = why[0].Summary + ", because " + why[0].Detail
 		why[0].Summary = "the environment " + environment + " can't be reverted"
@@ -234,6 +241,23 @@ func (e *Engine) returnOf(ctx context.Context, o *spec.Order, stacks []versions.
 	r := versions.ReturnOf(stacks, decision)
 	err = e.checkReturn(ctx, o, &r)
 	return r, err
+}
+
+// ifFailed returns a version, which may be "", if its rollout has failed or was refused. Whoever reverts then may only mean that rollout.
+// It returns "" if a person has rejected or cancelled the rollout.
+func (e *Engine) ifFailed(ctx context.Context, version string) (string, error) {
+	if version == "" {
+		return "", nil
+	}
+	_, summary, err := e.loadLog(ctx, version)
+	if err != nil {
+		return "", err
+	}
+
+	if end := eventlog.StandingOf(summary); end != standing.Failed && end != standing.Refused {
+		return "", nil
+	}
+	return version, nil
 }
 
 // refuseIfOpen refuses the revert of an environment if a rollout may still deploy a version to it, which may be "". The revert would wait

@@ -109,7 +109,7 @@ func ReturnOf(stacks []Observed, d revert.Decision) spec.Return {
 		h := s.History
 		one, returns := d.Stacks[s.Stack.String()]
 		mayHaveGiven := h.ETag != "" && h.StateETag != h.ETag // A move does not update the record.
-		if !returns && !mayHaveGiven && !slices.Contains(d.Left, s.Stack) {
+		if !returns && !mayHaveGiven && !h.MayHaveReceived() && !slices.Contains(d.Left, s.Stack) {
 			continue
 		}
 

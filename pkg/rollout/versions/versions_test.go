@@ -120,7 +120,7 @@ func TestARevertChoosesAmongAllDeploys(t *testing.T) {
 	} {
 		stacks := []Observed{history("web", test.web), history("data", test.data)}
 
-		d, err := revert.Decide(Histories(stacks), test.to)
+		d, err := revert.Decide(Histories(stacks), test.to, "")
 
 		if err != nil {
 			if text := fmt.Sprintf("%v %#v", err, err); !strings.Contains(text, test.want) {
