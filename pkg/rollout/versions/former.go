@@ -87,7 +87,7 @@ func (f *Former) Find(id string) *Version {
 	return nil
 }
 
-func (f *Former) lastDeploy() *Deploy {
+func (f *Former) formerDeploy() *Deploy {
 	if len(f.Versions) == 0 {
 		return nil
 	}
@@ -123,8 +123,8 @@ func (f *Former) beforeDeploy(version string, stored *deployed.Record, now State
 	}
 }
 
-// addTo adds the versions to a stack's history, after those that it has kept since.
-func (f *Former) addTo(h *revert.History, now State) {
+// addFormerTo adds the versions to a stack's history, after those that it has kept since.
+func (f *Former) addFormerTo(h *revert.History, now State) {
 	newer := slices.Clone(h.Versions)
 	recreated := slices.ContainsFunc(newer, func(v deployed.Version) bool { return v.Created && v.Revert == nil })
 	if len(f.Versions) == 0 || recreated {

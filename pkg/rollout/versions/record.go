@@ -67,7 +67,7 @@ func (r *Record) LastDeploy() *Deploy {
 	if r.Deploy != nil {
 		return r.Deploy
 	}
-	return r.Former.lastDeploy()
+	return r.formerDeploy()
 }
 
 // Environment returns the stack's environment, or "" if no rollout has claimed it for a deploy since it was last destroyed by one.
@@ -80,7 +80,7 @@ func (r *Record) Environment() string {
 
 // Claim records a claim for a deploy. stored is the stack's record of what it runs, and may be nil. Claim is idempotent.
 func (r *Record) Claim(d Deploy, stored *deployed.Record, now State) {
-	r.Former.beforeDeploy(d.Version, stored, now)
+	r.beforeDeploy(d.Version, stored, now)
 	r.Deploy = &d
 	if d.Options["replace"] == true {
 		r.Replacing = remember(r.Replacing, d.Version)
@@ -146,7 +146,7 @@ func (r *Record) Observe(stored *deployed.Record, now State) Observed {
 		h.Unrecorded = stored.Overtaken(now.ETag, now.Inputs)
 	}
 
-	r.Former.addTo(h, now)
+	r.addFormerTo(h, now)
 	return Observed{Record: *r, History: h, Content: now.Content}
 }
 
