@@ -32,6 +32,7 @@ func withFreezer(t *testing.T) *walk {
 
 // isRefused deploys the newest version again, and reports whether a freeze has refused that.
 func (w *walk) isRefused() bool {
+	w.pause() // Runs that begin in the same millisecond have no order.
 	w.change(w.newest, production, append([]string{"deploy"}, w.selectors(production, stacks)...)...)
 	w.pause()
 	return w.newestRun().Failure.HasCode(codes.Frozen)

@@ -98,7 +98,7 @@ const stakesShown = 6;
 /** @param {string} title @param {string} shade @param {unknown[]} items */
 const stake = (title, shade, items) =>
   items.length > 0 &&
-  html`<div class="stakes"><h3 class="toned ${shade}">${title}</h3><ul>${items.slice(0, stakesShown).map((item) => html`<li>${item}</li>`)}
+  html`<div class="stakes"><h2 class="toned ${shade}">${title}</h2><ul>${items.slice(0, stakesShown).map((item) => html`<li>${item}</li>`)}
     ${items.length > stakesShown && html`<li>and ${items.length - stakesShown} more, which the plan shows</li>`}</ul></div>`;
 
 /** The plan has the whole of a long grant. @param {Permission} p */

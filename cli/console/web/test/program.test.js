@@ -293,9 +293,16 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     await page.getByLabel("Stages").locator("code", { hasText: "slipway sandbox set-alarm" }).waitFor();
     assert.doesNotMatch(await page.locator("main").innerText(), /`/);
     await examine(page, "rollout");
+    /** @type {string[]} */
+    const questions = [];
+    page.on("dialog", (dialog) => {
+      questions.push(dialog.message());
+      dialog.accept();
+    });
     await page.getByRole("button", { name: "Approve" }).press("Enter");
 
     assert.match(await plan(`the revert of eu to version ${first}`).innerText(), /Destructive changes\W+delete\s+Archive/);
+    assert.match(questions[0], /You agree to this: .*Receipts/);
     assert.match(await page.getByLabel("Failures").innerText(), /the alarm errors in us .* has fired/);
     assert.match(await stages(), /production\W+failed.*eu\W+ShopData\W+ShopApi\s+us\W+ShopData.*bake.*revert\W+waiting/s);
     await page.emulateMedia({ colorScheme: "dark" });
