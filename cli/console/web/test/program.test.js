@@ -322,7 +322,6 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     await openWaiting();
     await plan(`the revert of staging to version ${first}`).waitFor();
     assert.match(await stages(), /^revert\W+waiting/);
-    page.once("dialog", (question) => question.accept());
     await page.getByRole("button", { name: "Reject" }).click();
     await page.getByText(`staging was not reverted to version ${first}`).waitFor();
     assert.match(await stages(), /^revert\W+failed/);
