@@ -29,7 +29,11 @@ func TestRandomWalksOfVersions(t *testing.T) {
 	const steps = 12
 	// In this walk, a rollout declares an export again that a revert has kept for its importer. That made no version.
 	const keptExport = 180018
-	for _, seed := range append(walkSeeds(t), keptExport) {
+	const onlyDeferredDeletes = 191008 // That made no version either.
+	const orphanUnderAnotherID = 191168
+	const repeatedAfterTwoReverts = 191034
+	const moveAfterFailure = 191138
+	for _, seed := range append(walkSeeds(t), keptExport, onlyDeferredDeletes, orphanUnderAnotherID, repeatedAfterTwoReverts, moveAfterFailure) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			w := &versionWalk{revertWalk: &revertWalk{
@@ -223,7 +227,16 @@ func (w *versionWalk) revertTo(id string, flags ...string) {
 	}
 
 	existed := w.live
-	w.succeed(append(revert, "--yes")...)
+	if code, _, all := w.run(append(revert, "--yes")...); code != command.ExitDone {
+		// Resources can't move out of a failed deploy, and the refusal advises its rollback.
+		if !w.incomplete || !strings.Contains(all, "a move is pending") || !reflect.DeepEqual(existed, w.live) {
+			w.broken("the revert has failed")
+		}
+		w.succeed("rollback", "B", "--yes")
+		w.incomplete = false
+		w.revertTo(id, "--to", id)
+		return
+	}
 	w.checkRestored(id, existed, strings.Join(inexact, "\n"))
 	w.app = maps.Clone(w.versions[id].app)
 	w.remember(true)

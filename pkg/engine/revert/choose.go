@@ -57,6 +57,22 @@ func (h *History) runsNewest() bool {
 	return len(h.Versions) > 0 && !h.Unrecorded && h.Partly == nil && h.Pruned == nil
 }
 
+// hasReturnedTo reports whether the stack already runs the version at a position, because reverts have led back to it.
+func (h *History) hasReturnedTo(at int) bool {
+	return h.runsNewest() && (h.original(0) == h.original(at) || h.Versions[0].Content == h.Versions[at].Content)
+}
+
+// original returns the ID of the deploy whose app the version at a position has, however many reverts lie in between.
+func (h *History) original(at int) string {
+	id := h.Versions[at].ID()
+	for _, v := range h.Versions[at:] {
+		if v.ID() == id && v.Revert != nil {
+			id = v.Revert.Version
+		}
+	}
+	return id
+}
+
 // MayHaveReceived reports whether a move may have given the stack all that it has. No deploy has changed such a stack, so a revert would
 // not look for resources in it.
 func (h *History) MayHaveReceived() bool {
@@ -193,6 +209,9 @@ func (c *choice) finish(stacks []*History, revert change, changed *History) erro
 		for _, h := range untouched {
 			if err := c.asOf(h, until); err != nil {
 				return err
+			}
+			if at, returns := c.returns[h]; returns && h.hasReturnedTo(at) {
+				delete(c.returns, h)
 			}
 		}
 	}

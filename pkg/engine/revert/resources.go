@@ -109,6 +109,7 @@ func (m Match) Wants(stack addrs.StackRef, id string) bool { return m.had[keyOf(
 func MatchResources(stacks []Stack, left []Left) Match {
 	now := map[resourceKey][]Address{}
 	resources := map[Address]*state.Resource{}
+	orphans := map[resourceKey]Address{}
 	for _, s := range stacks {
 		for name, rec := range s.Family {
 			for logicalID, r := range rec.Resources {
@@ -116,6 +117,9 @@ func MatchResources(stacks []Stack, left []Left) Match {
 				key := keyOf(s.StackRef, restore.ID(r))
 				resources[at] = r
 				now[key] = append(now[key], at)
+			}
+			for _, o := range rec.Orphans {
+				orphans[keyOf(s.StackRef, restore.ID(o.Resource))] = AddressIn(s.StackRef, name, o.LogicalID)
 			}
 		}
 	}
@@ -137,7 +141,9 @@ func MatchResources(stacks []Stack, left []Left) Match {
 			m.Absent[family] = append(m.Absent[family], key.id)
 		}
 
-		switch {
+		switch orphan, isOrphan := orphans[key]; {
+		case len(found) == 0 && isOrphan && orphan != to:
+			m.Obstacles = append(m.Obstacles, fmt.Sprintf("%s has moved to %s, and was then retained there by a revert or a rollback", to, orphan))
 		case len(found) == 0 && retained[key] != nil:
 			m.Specs[to.Outermost()].Retain(to.Name, to.LogicalID, retained[key])
 		case len(found) != 1 || m.had[key] != 1 || found[0] == to:

@@ -21,7 +21,7 @@ func (d *finishedDeploy) recordHold() {
 	case d.req.Cleanup:
 	case !planner.Reverts(d.req):
 		d.ws.SetHeldBy("")
-	case d.header.Counts.Changes():
+	case d.header.Counts.Changes(), d.req.DeferCleanup && len(d.file.Pending) > 0:
 		planner.Hold(d.ws, d.req)
 	}
 }

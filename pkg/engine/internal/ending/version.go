@@ -38,7 +38,8 @@ func (c *closing) startVersion(ctx context.Context) (wait func()) {
 	saved := workingstate.CopyRecord(c.ws.Record, h.Stack)
 	file := c.file
 
-	changed := h.Footprint.Operated || h.Counts.Changes() || h.Footprint.FoundETag == ""
+	// The cleanup that carries out pending deletions makes no version of its own.
+	changed := h.Footprint.Operated || h.Counts.Changes() || h.Footprint.FoundETag == "" || len(file.Pending) > 0
 	made := runlog.NewVersion{Made: changed, Unchanged: !changed}
 	var failure error
 	stored := make(chan struct{})
