@@ -172,8 +172,6 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"provisioner", "s3:PutObject", "*/slipway/keys/digest*", "the planner creates the key first, unless release 0.2.0 has admitted the run"},
 	{"rollout", "s3:PutObject", "*/slipway/keys/digest*", "it creates the key if a rollout is a control plane's first run"},
 	{"rollout", "s3:GetObject", "*/slipway/groups/*", "it finds the stacks that a deploy step prunes; the recording has no group"},
-	{"rollout", "s3:GetObject", "*/slipway/versions/*", "it reads the versions that a revert returns to; the recording is older than they are"},
-	{"rollout", "s3:GetObject", "*/slipway/freezes.json", "it reads the callers' freezes together with the admission policy, whose call is recorded"},
 	{"janitor", "sts:SetSourceIdentity", "*", "it recovers a run under the same session settings as the planner, whose call is recorded"},
 	{"rollout", "sts:SetSourceIdentity", "*", "it assumes roles with the same code as the planner, whose call is recorded"},
 	{"planner", "ecr:*", "*", "checks the repository of a container image, and looks for the image; the recording has no images"},

@@ -96,18 +96,20 @@ func (h bootstrapHost) AskPolicies(ctx context.Context) ([]string, error) {
 // runner returns the function that plans, approves and follows the installer's deploy or destroy like that of any other stack.
 func (h bootstrapHost) runner(b *backend) installer.Runner {
 	return func(ctx context.Context, r installer.Run) error {
-		c := &change{backend: b, desired: desired{asm: r.Assembly, stacks: r.Stacks}, flags: h.f.change}
-		c.command = r.Command
-		c.parameters = r.Parameters
-		c.role = r.RoleChecks
-		c.options.Concurrency = defaultConcurrency
-		c.options.Tags = r.Tags
-
-		if r.Command == runlog.CommandDestroy {
-			c.options.RemoveProtection = true
-		} else {
+		c := installerChange(b, r)
+		c.flags = h.f.change
+		if r.Command == runlog.CommandDeploy {
 			c.options.AllowChange = h.f.AllowChange
 		}
 		return c.run(ctx)
 	}
+}
+
+func installerChange(b *backend, r installer.Run) *change {
+	c := &change{backend: b, desired: desired{asm: r.Assembly, stacks: r.Stacks}, command: r.Command, role: r.RoleChecks}
+	c.parameters = r.Parameters
+	c.options.Concurrency = defaultConcurrency
+	c.options.Tags = r.Tags
+	c.options.RemoveProtection = r.Command == runlog.CommandDestroy
+	return c
 }

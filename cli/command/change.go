@@ -53,6 +53,8 @@ type changeFlags struct {
 	// keepsStateful, if not empty, makes the deploy always ask before it deletes or replaces a stateful resource. Its value names the
 	// feature that requires the prompt: "watch" or "--hotswap".
 	keepsStateful string
+	// planWasShown is true if the change is one step of a command that has shown its whole plan.
+	planWasShown bool
 }
 
 func (f *changeFlags) register(cmd *cobra.Command, verb string) {
@@ -207,7 +209,7 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	sub.SourceURL = pipeline.SourceURL(c.Getenv)
 	c.executed = !c.flags.DryRun
-	c.printsPlan = !c.flags.JSON && (!c.Streams.Quiet || !c.flags.Yes || c.flags.DryRun)
+	c.printsPlan = !c.flags.JSON && !c.flags.planWasShown && (!c.Streams.Quiet || !c.flags.Yes || c.flags.DryRun)
 	var p planned
 	submitted := c.needsNoPlanRun()
 	if submitted {
@@ -389,7 +391,8 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	c.Streams.Working("Planning " + subject(c.stacks))
 	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, run.Submission{
 		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.Getenv), Transient: !c.saved,
-		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch", Hotswap: c.flags.keepsStateful == "--hotswap", Consented: c.consented,
+		Executed: c.executed, ReadOnly: !c.executed,
+		Watch: c.flags.keepsStateful == "watch", Hotswap: c.flags.keepsStateful == "--hotswap", Consented: c.consented,
 	})
 	if err != nil {
 		return planned{}, err

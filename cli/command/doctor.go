@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -32,15 +33,16 @@ func newDoctor(inv *invocation) *cobra.Command {
 		Short: "Check credentials, state bucket, control plane and permissions",
 		Long: `Doctor checks that your account is ready for Slipway, and changes nothing. It checks your credentials and permissions,
 the state bucket, the asset storage, the control plane's release, resources and concurrency limit, the admission
-policy, and the permissions of the execution roles. It also checks each other account in which the admission policy
-names a role, and lists what your credentials could not check. To find out why one run failed, use
-"slipway diagnose". For a caller of a control plane, it skips the checks that only an administrator can make.
+policy, and the permissions of the execution roles. The control plane assumes each role as a deploy would, so this
+covers every account in which the admission policy names one. A caller gets the roles of its own rules, and skips the
+checks that only an administrator can make. To find out why one run failed, use "slipway diagnose".
 
 It also checks that the control plane's sweep runs, and lists the events that could not be delivered.
 --retry-undelivered delivers them again.
 
 --self-test proves an installation. It asks, and then deploys, changes, rolls back and destroys a few empty SQS queues,
-both as the command line does and through an inbox. It prints the overhead of each run, or the admission rule that it needs.
+in each account and through an inbox. It prints the overhead of each run. If the admission policy does not allow that,
+it adds a rule for you and these stacks, and removes it afterwards.
 With --direct, it needs only the state bucket. It deploys one stack from this machine, and adds an empty bucket, a role, a
 function and a custom resource to the queues. It destroys its stacks also after a failure or one Ctrl-C.
 
@@ -90,28 +92,36 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 		}
 		return views.WriteStored(inv.Streams.Out, body)
 	}
-	choice, err := StateBucketChoice(*inv.global)
+	checks, err := examine(ctx, inv, cfg)
 	if err != nil {
 		return err
 	}
-	qualifier, err := projectQualifier()
-	if err != nil {
-		return err
-	}
-	done := inv.Streams.Waiting("Checking the account", inv.Clock)
-	checks := doctor.Examine(ctx, doctor.Patient{
-		Config: cfg, Bucket: choice, Plane: inv.global.Plane, Release: releaseName(), Qualifier: qualifier,
-		Providers: func(account string) *provider.Registry {
-			clients := &accounts.Accounts{Base: cfg, Own: account, Clock: clock.Real{}}
-			return clients.Providers(clock.Real{}, nil)
-		},
-	})
-	done()
 
 	if inv.global.Direct && !inv.json {
 		checks = withoutAbsentControlPlane(checks)
 	}
 	return printChecks(inv.Streams, checks, inv.json)
+}
+
+// examine runs the checks of doctor.
+func examine(ctx context.Context, inv *invocation, cfg aws.Config) ([]finding.Check, error) {
+	choice, err := StateBucketChoice(*inv.global)
+	if err != nil {
+		return nil, err
+	}
+	qualifier, err := projectQualifier()
+	if err != nil {
+		return nil, err
+	}
+
+	defer inv.Streams.Waiting("Checking the account", inv.Clock)()
+	return doctor.Examine(ctx, doctor.Patient{
+		Config: cfg, Bucket: choice, Plane: inv.global.Plane, Release: releaseName(), Qualifier: qualifier,
+		Providers: func(account string) *provider.Registry {
+			clients := &accounts.Accounts{Base: cfg, Own: account, Clock: clock.Real{}}
+			return clients.Providers(clock.Real{}, nil)
+		},
+	}), nil
 }
 
 // withoutAbsentControlPlane leaves out the warning that no control plane was found, because --direct needs none. The warnings about an

@@ -11,11 +11,14 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/selftest"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -69,10 +72,17 @@ func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctor
 		State:   &s3store.Store{Client: s3store.NewClient(cfg, d.StateBucketRegion), Bucket: d.StateBucket, Owner: d.Account},
 		Uploads: &s3store.Store{Client: s3store.NewClient(cfg, d.Region), Bucket: d.UploadsBucket, Owner: d.Account},
 	}
+	test.StoreRules = func(ctx context.Context, rules []admission.Rule) error {
+		stored, err := openPolicy(ctx, inv)
+		if err != nil {
+			return err
+		}
+		return storeRules(ctx, inv, stored, func(name string) bool { return name == doctor.SelfTestRule }, rules, policyfile.First)
+	}
 	// Ignore the error, because the self-test's first check reports an unreadable state bucket.
 	own, _ := descriptor.ReadInstalled(ctx, &state.Store{Objects: test.State, Prefix: inv.global.StatePrefix}, bootstrap.StackName(inv.global.Plane), d.Region)
 	test.Tags = own.Tags()
-	checks, err := test.Run(ctx, f.confirm(ctx, inv, "The self-test deploys, changes, rolls back and destroys these stacks of empty SQS queues in account "+d.Account+":"))
+	checks, err := test.Run(ctx, f.confirm(ctx, inv, "The self-test deploys, changes, rolls back and destroys these stacks of empty SQS queues:"))
 	return checks, errors.Join(err, plane.Close())
 }
 

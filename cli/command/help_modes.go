@@ -36,6 +36,7 @@ var fewerModeFlags = map[string][]string{
 	"completion": nil, "help": nil, "schema": nil, "show": nil, "version": nil, "rollout assemble": nil,
 	"sandbox": {"local-dir"},
 	"onboard": {"profile", "region"},
+	"setup":   {"profile", "plane"},
 }
 
 // modeFlagsOf returns the names of the flags for the mode that a command's help shows.

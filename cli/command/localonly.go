@@ -52,6 +52,7 @@ func ownEvidence(GlobalFlags, diagnosis.Pause) diagnosis.Fetcher { return nil }
 func prepareInstallation(*cobra.Command, *GlobalFlags) error { return nil }
 
 func newBootstrap(*invocation) *cobra.Command { return leftOut("bootstrap") }
+func newSetup(*invocation) *cobra.Command     { return leftOut("setup") }
 func newOnboard(*invocation) *cobra.Command   { return leftOut("onboard") }
 func newPolicy(*invocation) *cobra.Command    { return leftOut("policy") }
 func newDoctor(*invocation) *cobra.Command    { return leftOut("doctor") }

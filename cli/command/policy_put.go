@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -120,6 +121,28 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	if inv.json {
 		return writePolicy(inv.Streams, doc, body)
 	}
+	return nil
+}
+
+// storeRules replaces the stored rules whose names are owned, and records that in the audit trail. It prints no rule, because a rule has
+// external IDs.
+func storeRules(ctx context.Context, inv *invocation, stored *storedPolicy, owned func(string) bool, rules []admission.Rule, at policyfile.Place) error {
+	body, err := policyfile.ReplaceRules(stored.body, owned, rules, at)
+	if err != nil {
+		return err
+	}
+	if body, err = stored.directory.Resolve(ctx, body); err != nil || bytes.Equal(body, stored.body) {
+		return err
+	}
+	if _, found := policyfile.Check(body, stored.target); found.HasErrors() {
+		return errorsOf(found)
+	}
+
+	if err := stored.replace(ctx, body); err != nil {
+		return err
+	}
+	inv.Streams.Notice("Stored %s.", stored.location)
+	inv.Streams.Diagnostics(auditPolicy(ctx, inv, stored, body))
 	return nil
 }
 

@@ -228,6 +228,7 @@ var documents = map[string]struct {
 	"policy":    {views.PolicyDocument{}, []string{"policy show", "policy check", "policy put"}},
 	"explained": {views.ExplanationDocument{}, []string{"policy explain"}},
 	"onboarded": {views.OnboardDocument{}, []string{"onboard"}},
+	"setup":     {views.SetupDocument{}, []string{"setup"}},
 	"checks":    {views.DoctorDocument{}, []string{"doctor"}},
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},

@@ -70,7 +70,9 @@ func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (
 		return views.WriteJSON(inv.Streams.Out, list)
 	}
 
-	reading := parallel.Start(func() (board.Board, error) { return b.plane.Capabilities().RolloutQueries.Board(ctx) })
+	reading := parallel.Start(func() (board.Board, error) {
+		return plane.ReadBoard(ctx, b.plane.Capabilities(), b.plane.Log(), inv.Clock.Now())
+	})
 	defer reading.Wait()
 
 	list, err := b.rollouts().newestRollouts(ctx, f.Limit)

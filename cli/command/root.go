@@ -58,7 +58,7 @@ put it into cdk.json:
 	group("Manage deployed stacks", newDrift(inv), newState(inv),
 		newImport(inv), newOrphan(inv), newRefactor(inv), newMigrate(inv), newExport(inv))
 	group("Clean up and repair", newGC(inv), newScrub(inv), newForceUnlock(inv))
-	group("Set up", newBootstrap(inv), newOnboard(inv), newPolicy(inv), newDoctor(inv), newSandbox(inv))
+	group("Set up", newSetup(inv), newBootstrap(inv), newOnboard(inv), newPolicy(inv), newDoctor(inv), newSandbox(inv))
 	const other = "Other"
 	group(other, newVersion(inv), newSchema(inv), newCompletion(inv))
 	addCDKGlobalFlags(root, inv)

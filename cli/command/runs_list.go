@@ -58,7 +58,8 @@ path as a plan prints it, or a logical ID. "slipway runs show" has the values.
 has the runs that have expired from the run log.
 
 Without --limit, a search shows all that it finds. Any other list then has the newest 20 runs, and the older ones that
-still wait or run. A list that leaves out runs says so.`,
+still wait or run. Its table begins with the stacks that your rules in a control plane cover. A list that leaves out runs
+says so.`,
 		Example: `  slipway runs list --local
   slipway runs list --stack guestbook-web --limit 5 --json --local
   # Who has changed a queue, and when
@@ -141,6 +142,8 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		inv.Streams.Notice("No run matches.")
 	} else if f.resource != "" && len(entries) == 0 {
 		inv.Streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
+	} else if f.keepOpen && !f.All && len(stacks) == 0 && f.resource == "" && !f.audit.given() {
+		inv.Streams.RunTables(ownRunsFirst(ctx, b, f, entries))
 	} else {
 		inv.Streams.RunTable(entries)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/parametervalues"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/rollout/flowfile"
+	"github.com/slipway-cdk/slipway/pkg/setup/teams"
 )
 
 // schemaTitles holds custom titles for the schemas of some JSON documents. The default title only lists the commands that print the document,
@@ -42,6 +43,7 @@ func TestJSONSchemas(t *testing.T) {
 	t.Run("parameters", parametersSchema)
 	t.Run("mappings", mappingSchemas)
 	t.Run("rollouts", rolloutSchemas)
+	t.Run("teams", teamsSchema)
 }
 
 // The following file formats have several forms and no single Go type, so their schemas are checked against their parsers.
@@ -112,9 +114,18 @@ func rolloutSchemas(t *testing.T) {
 	shapes.Keep(t, "version-set-file", "The file of --version-set, as drivers expect it", shapes.Of(t, versions, shapes.Options{Written: true}))
 }
 
+func teamsSchema(t *testing.T) {
+	own := map[reflect.Type]*shapes.Schema{
+		reflect.TypeFor[teams.List]():      shapes.OneOrList(),
+		reflect.TypeFor[teams.AccountID](): {Types: []string{"string", "integer"}},
+	}
+	shapes.Keep(t, "teams-file", "The FILE of setup", shapes.Of(t, teams.File{}, shapes.Options{Written: true, Closed: true, Own: own}))
+}
+
 func TestTheExamplesFitTheirSchemas(t *testing.T) {
 	for path, name := range map[string]string{
 		"rollout/flow.yaml": "flow-file", "rollout/environments.yaml": "environments-file", "guestbook/cdk.json": "cdk-file", "pipelines/policy.json": "policy-file",
+		"teams/teams.yaml": "teams-file",
 	} {
 		var value any
 		err := readDocument(t.Context(), "../../examples/"+path, &value)
@@ -215,6 +226,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 	delete(unseen, "log")       // the sandbox has no logs, so the tests of the command check this document
 	delete(unseen, "reviewed")  // this document needs a control plane, so the approval test checks it
 	delete(unseen, "freeze")    // this document needs a control plane, so the test of a caller's freeze checks it
+	delete(unseen, "setup")     // this document needs AWS, so the test of teams on an emulator checks it
 	delete(unseen, "onboarded") // this document needs AWS, so the onboard tests check it
 	for name, list := range map[string][]string{
 		"console": {firstOutputOf(t, "console", "--no-open", "--json")}, "outputs": {p.File("outputs.json").Text}, "event": strings.Split(strings.TrimSpace(p.File("events.jsonl").Text), "\n"),

@@ -20,7 +20,8 @@ func newStateList(inv *invocation) *cobra.Command {
 		Short:   "List the deployed stacks",
 		Long: `List shows the deployed stacks, with the status that their latest deploy, destroy or rollback has left, and the commit of
 their last successful deploy. That commit is marked "locked", "incomplete" or "changed since" if the stack may run something
-else. A control plane lists the stacks for which its admission policy has a rule for you.`,
+else. It also shows the drift that earlier checks have found. A control plane lists the stacks for which its admission
+policy has a rule for you.`,
 		Example: `  slipway state list --local
   slipway state list --json --local`,
 		Args: noArguments,

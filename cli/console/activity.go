@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -29,10 +28,6 @@ type activity struct {
 	// absent is the set of run IDs for which no run is stored. Such a run has expired, or was performed by cdkd (another tool that uses the
 	// same state format).
 	absent map[string]bool
-	// findings holds the results of finished drift checks, and of the runs that have changed a drifted stack since. The key is the run's ID.
-	findings map[string]findings
-	// planChecks has the checks that a run has made under --on-drift, by the run's ID. See checksOf.
-	planChecks map[string][]runlog.Header
 	// abandoned holds the IDs of the unfinished runs whose process has died.
 	abandoned map[string]bool
 	// examined is the time of the last search for abandoned runs, in Unix milliseconds.
@@ -43,10 +38,7 @@ type activity struct {
 }
 
 func newActivity(log *runchanges.History) *activity {
-	return &activity{
-		log: log, headers: map[string]runlog.Header{}, absent: map[string]bool{}, findings: map[string]findings{},
-		planChecks: map[string][]runlog.Header{},
-	}
+	return &activity{log: log, headers: map[string]runlog.Header{}, absent: map[string]bool{}}
 }
 
 func (a *activity) add(list ...runlog.Header) {
@@ -55,7 +47,7 @@ func (a *activity) add(list ...runlog.Header) {
 			continue
 		}
 		a.headers[h.RunID] = h
-		if h.Status == runlog.StatusClosed && purposeOf(h) == changing {
+		if h.Status == runlog.StatusClosed && changesRecords(h) {
 			a.changes++
 		}
 	}
@@ -212,14 +204,9 @@ func (a *activity) root(h runlog.Header) runlog.Header {
 // history is the runs of one stack, newest first.
 type history struct {
 	own []runlog.Header
-	// nested holds the runs of this stack's nested stacks.
-	nested []runlog.Header
 	// unreached holds the deployments that include this stack but have not started to deploy it. Such a deployment is either still waiting,
 	// or ended before it got to this stack.
 	unreached []runlog.Header
-	// plans holds the finished plans and deployments of this stack that have --on-drift. ownChecks and nestedChecks hold their checks, as
-	// far as those have been read.
-	plans, ownChecks, nestedChecks []runlog.Header
 }
 
 // byStack groups the cached runs by stack. If the argument named only is not nil, byStack puts all runs under that one stack, which may be
@@ -250,8 +237,6 @@ func (a *activity) byStack(only *addrs.StackRef) map[addrs.StackRef]*history {
 		s := of(outer)
 		if outer == h.Stack {
 			s.own = append(s.own, h)
-		} else {
-			s.nested = append(s.nested, h)
 		}
 	}
 	for _, h := range a.headers {
@@ -259,40 +244,13 @@ func (a *activity) byStack(only *addrs.StackRef) map[addrs.StackRef]*history {
 			if !reached[visit{h.RunID, ref}] && (only == nil || *only == ref) {
 				of(ref).unreached = append(of(ref).unreached, h)
 			}
-
-			if only != nil && addrs.Outermost(*only) == ref {
-				ref = *only
-			}
-			if hasOnDrift(h) && h.Status == runlog.StatusClosed {
-				of(ref).plans = append(of(ref).plans, h)
-			}
-		}
-
-		for _, check := range a.planChecks[h.RunID] {
-			outer := addrs.Outermost(check.Stack)
-			if only != nil && isWithin(check.Stack, *only) {
-				outer = *only
-			}
-			s := of(outer)
-			if outer == check.Stack {
-				s.ownChecks = append(s.ownChecks, check)
-			} else {
-				s.nestedChecks = append(s.nestedChecks, check)
-			}
 		}
 	}
 	for _, s := range all {
 		slices.SortFunc(s.own, newestFirst)
 		slices.SortFunc(s.unreached, newestFirst)
-		slices.SortFunc(s.plans, newestFirst)
-		slices.SortFunc(s.ownChecks, newestFirst)
 	}
 	return all
-}
-
-// isWithin reports whether a stack is another one, or is nested in it.
-func isWithin(stack, outer addrs.StackRef) bool {
-	return stack.Account == outer.Account && stack.Region == outer.Region && strings.HasPrefix(stack.Name+"~", outer.Name+"~")
 }
 
 // requested returns the stacks that a deployment was asked to deploy, as listed in its summary h. Release 0.2.0 did not record that list.

@@ -61,7 +61,7 @@ func concernsOfStack(r row) (list []concern) {
 		}
 		list = append(list, c)
 	}
-	if r.Drift != nil && r.Drift.Status == "unknown" {
+	if r.Drift != nil && r.Drift.Problem != "" {
 		c := newConcern("unchecked", r.Drift.Problem, r.Drift.At)
 		c.Group = perAccount
 		list = append(list, c)
@@ -76,7 +76,7 @@ func concernsOfStack(r row) (list []concern) {
 		list = append(list, newConcern("locked", "The lock of "+holder+" has expired.", r.Lock.Since))
 	}
 	if r.Drift != nil && r.Drift.Count > 0 {
-		c := newConcern("drifted", texts.Plural(r.Drift.Count, "resource")+" changed outside Slipway.", r.Drift.At)
+		c := newConcern(r.Drift.Status, texts.Plural(r.Drift.Count, "resource")+" changed outside Slipway.", r.Drift.At)
 		c.Tab = "Drift"
 		c.Group = &concernGroup{From: 3, Text: "Resources changed outside Slipway."}
 		list = append(list, c)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -20,9 +21,9 @@ type timedBoard struct {
 }
 
 // board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution, so the page
-// doesn't poll this endpoint.
+// asks only when boardProgress has changed.
 func (s *Server) board(ctx context.Context, _ *http.Request) (any, error) {
-	b, err := s.can.RolloutQueries.Board(ctx)
+	b, err := plane.ReadBoard(ctx, s.can, s.plane.Log(), s.time())
 	if err != nil {
 		return nil, fmt.Errorf("reading the board: %w", err)
 	}
@@ -52,7 +53,7 @@ func (s *Server) boardProgress(ctx context.Context, _ *http.Request) (any, error
 	var progress []string
 	for _, h := range slices.Concat(open, newest) {
 		switch {
-		case purposeOf(h) != changing:
+		case !changesRecords(h):
 		case h.Status != runlog.StatusClosed:
 			progress = append(progress, fmt.Sprint(h.RunID, h.Status, h.Waiting.Kind()))
 		case h.FinishedAt.After(s.lastChange.ended):

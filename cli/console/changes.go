@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
@@ -294,4 +295,14 @@ func (l *changeList) addOutputs(ctx context.Context, run *timeline.Run) error {
 		l.out.Changes = append(l.out.Changes, pastChange{change: c, Effect: unlessApplied(effect)})
 	}
 	return nil
+}
+
+// isWithin reports whether a stack is another one, or is nested in it.
+func isWithin(stack, outer addrs.StackRef) bool {
+	return stack.Account == outer.Account && stack.Region == outer.Region && strings.HasPrefix(stack.Name+"~", outer.Name+"~")
+}
+
+// topLevel returns the name of the top-level property in a path.
+func topLevel(path string) string {
+	return path[:strings.IndexAny(path+".", ".[")]
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -27,11 +27,11 @@ const (
 	initialHeaders = 100
 	// newestPerPoll is how many of the newest run summaries are read each time the page polls, after its first request.
 	newestPerPoll = 20
-	// The console can find past drift checks only by searching the list of runs. The more stacks there are, the more runs it searches:
+	// The console can find refused deploys only by searching the list of runs. The more stacks there are, the more runs it searches:
 	// headersPerStack for each stack, but at least minSearched in total.
 	headersPerStack = 4
 	minSearched     = 1000
-	// stacksPerStep limits the work for one HTTP response. A response loads the last deploy or the drift result of at most this many
+	// stacksPerStep limits the work for one HTTP response. A response loads the last deploy of at most this many
 	// stacks.
 	stacksPerStep = 500
 	// maxCachedHeaders is the maximum number of run summaries in the cache. A cache that grows larger is discarded to free memory.
@@ -41,7 +41,7 @@ const (
 )
 
 // home builds the list of stacks for the home page. For the first response, it lists the state bucket once and reads the newest runs. Each
-// later response loads more details, until the last deploy and the drift result of every stack are known. After that, only new and
+// later response loads more details, until the last deploy of every stack is known. After that, only new and
 // unfinished runs are read.
 type home struct {
 	mu sync.Mutex
@@ -53,7 +53,7 @@ type home struct {
 	// named has an entry for each stack that appears in recent runs. The value is true once the console has asked the backend whether the
 	// caller may see that stack (in a stackview.List query).
 	named map[addrs.StackRef]bool
-	// searched is true once older runs have been searched for drift checks. checked is true once the stacks' state files have been checked
+	// searched is true once older runs have been searched. checked is true once the stacks' state files have been checked
 	// for damage.
 	searched, checked bool
 	// checks caches the result of checking each stack's state. A result is valid until the state's ETag changes.
@@ -150,7 +150,7 @@ func (s *Server) list(ctx context.Context, h *home, forced bool) {
 	}
 }
 
-// step loads more details for the list of stacks, such as last deploys and drift results. It reports whether more remain to be loaded.
+// step loads more details for the list of stacks, such as last deploys. It reports whether more remain to be loaded.
 func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	if !h.searched {
 		older, err := h.list(ctx, runlog.Filter{Limit: min(max(headersPerStack*len(h.listing.Stacks), minSearched), maxListed)})
@@ -165,7 +165,6 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 		h.searched = true
 	}
 	var ids []string
-	var checks []runlog.Header
 	histories := h.byStack(nil)
 	for _, e := range h.listing.Stacks {
 		runs := cmp.Or(histories[e.StackRef], &history{})
@@ -174,11 +173,10 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 				ids = append(ids, id)
 			}
 		}
-		checks = append(checks, h.unreadForDrift(runs)...)
 	}
-	if len(ids)+len(checks) > 0 {
+	if len(ids) > 0 {
 		changes := h.changes
-		err := cmp.Or(h.fetch(ctx, ids[:min(len(ids), stacksPerStep)]), h.readFindings(ctx, checks[:min(len(checks), stacksPerStep)]))
+		err := h.fetch(ctx, ids[:min(len(ids), stacksPerStep)])
 		h.changes = changes
 		return err == nil, err
 	}
@@ -277,7 +275,7 @@ func (a *activity) needingAttention(r row, runs *history, viewer string, now tim
 	newest := true
 	for _, h := range slices.Concat(runs.unreached, slices.DeleteFunc(slices.Clone(runs.own), func(h runlog.Header) bool { return h.Status != runlog.StatusNew })) {
 		root := a.root(h)
-		if purposeOf(root) != changing || refusedToAnother(root, viewer) || standing.OfRun(root, false) == standing.Superseded {
+		if purposeOf(root) != changing || board.IsRefusedToAnother(root, viewer) || standing.OfRun(root, false) == standing.Superseded {
 			continue
 		}
 		run := a.headingOf(root)
@@ -306,17 +304,6 @@ func isOutstanding(run heading, r row, now time.Time) bool {
 		return max(lastDeploy, r.Modified) < run.End
 	}
 	return lastDeploy < run.Start && run.End > millis(now.Add(-recentFailure))
-}
-
-// refusedToAnother reports whether the admission policy has refused the request of another role or user. Anybody can name any stack in a
-// request, so such a refusal says nothing about the stack.
-func refusedToAnother(root runlog.Header, viewer string) bool {
-	if root.Audit == nil || !root.Failure.HasCode(codes.NotAdmitted) {
-		return false
-	}
-	theirs, _, _ := strings.Cut(root.Audit.Principal, ":")
-	own, _, _ := strings.Cut(viewer, ":")
-	return theirs != own
 }
 
 // failedInAStack reports whether a deployment failed while it was changing a stack. The page then shows the failure on

@@ -55,7 +55,7 @@ func (a *activity) lastDeploy(s *history) *runlog.Header {
 // rowOf builds a stack's row in the list of stacks. It combines e, which comes from a listing of the state bucket, with the stack's runs.
 // The argument "listed" is the time of that listing. The runs may be newer than the listing.
 func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) row {
-	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: a.driftOf(e.StackRef, s), Lock: a.lockOf(e, s, listed, now)}
+	r := row{StackRef: e.StackRef, Group: e.Group, Status: "deployed", Drift: driftOf(e, s), Lock: a.lockOf(e, s, listed, now)}
 	last := a.lastDeploy(s)
 	if _, known := a.headers[e.LastRun]; last != nil && !known && last.Status == runlog.StatusClosed && timeOfRun(e.LastRun).After(last.FinishedAt) {
 		// Another tool that uses the same state format (cdkd) has deployed the stack since, so Slipway's last deploy is not the latest one.

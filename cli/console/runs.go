@@ -106,12 +106,12 @@ const (
 // purposeOf says whether a run changes stacks, or is a plan, a dry run, a read-only command or a query. It recognizes a dry run only if h
 // summarizes a whole deployment, rather than one of its stacks, and was written by release 0.3.0 or later.
 func purposeOf(h runlog.Header) purpose {
-	switch h.Command {
+	switch audit.CommandOf(h) {
 	case runlog.CommandPlan:
 		return planning
 	case tasks.Drift, tasks.StatePull, tasks.StateVersions, tasks.History:
 		return reading
-	case runlog.CommandCancel, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit:
+	case runlog.CommandCancel, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit, tasks.Doctor:
 		return query
 	}
 	if audit.IsDryRun(h.Audit) {
@@ -123,7 +123,7 @@ func purposeOf(h runlog.Header) purpose {
 // headingOf returns the summary of the run h for the web page. root describes the deployment that h belongs to.
 func headingOf(h *timeline.Run, root runlog.Header) heading {
 	out := heading{
-		ID: h.RunID, Parent: h.Parent, Command: runlog.Command(audit.CommandName(h.Command, root.Audit)),
+		ID: h.RunID, Parent: h.Parent, Command: runlog.Command(audit.CommandName(audit.CommandOf(h.Header), root.Audit)),
 		Standing: standing.OfRun(h.Header, h.Abandoned), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
 		Start: millis(h.CreatedAt), Opened: millis(h.StartedAt), End: millis(h.FinishedAt), Counts: h.Counts, Failure: h.Failure,
 	}

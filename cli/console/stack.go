@@ -37,7 +37,8 @@ type watchedStack struct {
 	depth int
 	// older is true if the stack's history has more than depth runs.
 	older bool
-	drift watchedDrift
+	// reports has the values of the known drift, by the ID of its check.
+	reports map[string]driftReport
 	// outerDeploy is the last successful deploy of the outermost stack, if this one is nested. outerSearched is true after the first search.
 	outerDeploy   *runlog.Header
 	outerSearched bool
@@ -78,7 +79,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 	if w.activity == nil {
 		w.activity = newActivity(s.history)
 	}
-	runsErr := cmp.Or(w.poll(ctx, ref, min(max(number(r, "limit"), initialStackRuns), maxListed)), w.examine(ctx, s.can.Dead, s.now()))
+	runsErr := cmp.Or(w.poll(ctx, ref, min(max(number(r, "limit"), initialStackRuns), maxListed)), w.noteChecks(ctx, ref), w.examine(ctx, s.can.Dead, s.now()))
 	if s.due(w.query, w.changes, r.URL.Query().Has("refresh")) {
 		if response, err := s.sendQuery(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []addrs.StackRef{ref}}); err == nil {
 			w.details = response.Details
@@ -90,7 +91,7 @@ func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
 		return nil, w.query.err
 	}
 	if runsErr == nil {
-		runsErr = cmp.Or(w.readEarlierDeploys(ctx), w.readOuterDeploy(ctx, ref), s.readDrift(ctx, w, ref))
+		runsErr = cmp.Or(w.readEarlierDeploys(ctx), w.readOuterDeploy(ctx, ref), s.readDriftReports(ctx, w))
 	}
 	out := s.pageOf(w, ref)
 	if out.Row.Status == "not deployed" && len(out.History) == 0 && out.Row.Lock == nil && cmp.Or(runsErr, w.query.err) == nil {
@@ -150,7 +151,7 @@ func (w *watchedStack) historyOf(ref addrs.StackRef) *history {
 func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 	runs := w.historyOf(ref)
 	entry := stackview.Entry{StackRef: ref, ETag: unknownETag}
-	out := stackPage{driftTab: s.driftTabOf(w, runs), Older: w.older}
+	out := stackPage{driftTab: s.driftTabOf(w, ref), Older: w.older}
 	for _, h := range runs.own {
 		run := w.headingOf(h)
 		run.Direct = s.history.IsDirect(h.RunID)

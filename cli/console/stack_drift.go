@@ -1,41 +1,29 @@
 package console
 
 import (
-	"cmp"
 	"context"
+	"maps"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/report/stackview"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// maxNested is how many nested stacks are searched for the results of a drift check.
-const maxNested = 50
+// maxReports is for how many checks the page of a stack reads the values.
+const maxReports = 5
 
-// watchedDrift is what the page of a stack has read for its tab Drift.
-type watchedDrift struct {
-	// newestRun is the ID of the newest run of any stack that has been searched for --on-drift.
-	newestRun string
-	// nestedAsOf is the ID of the stack's newest finished run at the time when those of its nested stacks were listed.
-	nestedAsOf string
-	// report is that of the run reportOf.
-	report   driftReport
-	reportOf string
-}
-
-// driftTab is the part of a stack's page that says what the last drift check has found.
+// driftTab is the part of a stack's page that lists its known drift.
 type driftTab struct {
 	Drifted []driftedResource `json:"drifted,omitempty"`
 	// DriftNotes explain the values, and say what to do about deleted resources.
 	DriftNotes []string `json:"driftNotes,omitempty"`
 }
 
-// driftedResource is a resource that differed in the last drift check.
+// driftedResource is a resource that differed when it was last read.
 type driftedResource struct {
 	Stack     string `json:"stack"`
 	LogicalID string `json:"logicalId"`
@@ -47,115 +35,73 @@ type driftedResource struct {
 	Properties []difference `json:"properties,omitempty"`
 }
 
-// readDrift reads the stack's last drift check, and what later runs have done to the resources that it has found.
-func (s *Server) readDrift(ctx context.Context, w *watchedStack, ref addrs.StackRef) error {
+// findings returns the stack's known drift.
+func (w *watchedStack) findings() []driftrecord.Finding {
+	if w.details == nil || w.details.Drift == nil {
+		return nil
+	}
+	return w.details.Drift.Findings
+}
+
+// readDriftReports reads the reports of the checks that have made the stack's findings.
+func (s *Server) readDriftReports(ctx context.Context, w *watchedStack) error {
 	// The runs that are found here are no reason to read the stack's details again.
 	defer func(changes int) { w.changes = changes }(w.changes)
 
-	if err := w.findPlansWithChecks(ctx, ref); err != nil {
+	runs := collections.SortUnique(collections.Map(w.findings(), func(f driftrecord.Finding) string { return f.Run }))
+	runs = runs[max(0, len(runs)-maxReports):]
+	if err := w.read(ctx, runs); err != nil {
 		return err
 	}
-	for {
-		if err := w.findNestedRuns(ctx, ref); err != nil {
-			return err
-		}
-		unread := w.unreadForDrift(w.historyOf(ref))
-		if len(unread) == 0 {
-			break
-		}
-		if err := w.readFindings(ctx, unread); err != nil {
-			return err
-		}
-	}
 
-	if checks := w.historyOf(ref).lastCheck(); len(checks) > 0 && checks[0].Root != w.drift.reportOf {
-		w.drift.report = s.driftReport(ctx, w.root(checks[0]))
-		w.drift.reportOf = checks[0].Root
+	reports := map[string]driftReport{}
+	for _, id := range runs {
+		if report, read := w.reports[id]; read {
+			reports[id] = report
+		} else if root := w.headers[id]; root.Status == runlog.StatusClosed {
+			reports[id] = s.driftReport(ctx, root)
+		}
 	}
+	w.reports = reports
 	return nil
 }
 
-// findPlansWithChecks adds the plans and deployments with --on-drift. They are not among the runs of the stack, so it searches the newest
-// runs of all stacks: at first back to the stack's last own check, and then as far as they are new.
-func (w *watchedStack) findPlansWithChecks(ctx context.Context, ref addrs.StackRef) error {
-	var since time.Time
-	if check := first(w.historyOf(ref).own, isAttemptedCheck); check != nil {
-		since = check.CreatedAt
-	}
-
-	var listed []runlog.Header
-	for _, limit := range []int{newestPerPoll, minSearched} {
-		var err error
-		if listed, err = w.list(ctx, runlog.Filter{Limit: limit, Since: since}); err != nil {
-			return err
-		}
-		if len(listed) < limit || slices.ContainsFunc(listed, func(h runlog.Header) bool { return h.RunID == w.drift.newestRun }) {
-			break
-		}
-	}
-	if len(listed) == 0 {
-		return nil
-	}
-
-	w.drift.newestRun = listed[0].RunID
-	w.add(slices.DeleteFunc(listed, func(h runlog.Header) bool {
+// noteChecks counts the newest plans and deployments with --on-drift as changes. They are not among the runs of the stack.
+func (w *watchedStack) noteChecks(ctx context.Context, ref addrs.StackRef) error {
+	newest, err := w.list(ctx, runlog.Filter{Limit: newestPerPoll})
+	w.add(slices.DeleteFunc(newest, func(h runlog.Header) bool {
 		return !hasOnDrift(h) || !slices.Contains(requested(h), addrs.Outermost(ref))
 	})...)
-	return nil
-}
-
-// findNestedRuns adds the finished checks and changes of the nested stacks, if the stack has a check and has had a run since the last call.
-func (w *watchedStack) findNestedRuns(ctx context.Context, ref addrs.StackRef) error {
-	matters := func(h runlog.Header) bool { return isClosedCheck(h) || isClosedChange(h) }
-	runs := w.historyOf(ref)
-	newest := first(runs.own, matters)
-	if len(runs.lastCheck()) == 0 || newest == nil || newest.RunID == w.drift.nestedAsOf {
-		return nil
-	}
-
-	names := cmp.Or(w.details, &stackview.Stack{}).Nested
-	nested, err := readEach(names[:min(len(names), maxNested)], func(name string) ([]runlog.Header, error) {
-		return w.list(ctx, runlog.Filter{Stack: addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: initialStackRuns})
-	})
-	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !matters(h) })...)
-	if err == nil {
-		w.drift.nestedAsOf = newest.RunID
-	}
 	return err
 }
 
-// driftTabOf lists the resources that still have the drift of the last check.
-func (s *Server) driftTabOf(w *watchedStack, runs *history) (tab driftTab) {
-	var shown, withheld bool
-	var advice []string
-	for _, check := range runs.lastCheck() {
-		var deleted []tasks.Finding
-		for _, e := range w.stillDrifted(runs, check) {
-			reported := w.drift.report[resourceKey{check.Stack, e.LogicalID}]
-			res := driftedResource{Stack: check.Stack.Name, LogicalID: e.LogicalID, Name: reported.name, Type: e.ResourceType, Status: e.Action}
-			if e.ConstructPath != "" {
-				res.Name = addrs.InStack(check.Stack.Name, e.LogicalID, e.ConstructPath)
-			}
-
-			for _, name := range driftedProperties(e) {
-				values := slices.DeleteFunc(slices.Clone(reported.differences), func(d difference) bool { return topLevel(d.Path) != name })
-				if len(values) == 0 {
-					values = []difference{{Path: name}}
-					withheld = withheld || w.drift.report == nil
-				} else {
-					shown = true
-				}
-				res.Properties = append(res.Properties, values...)
-			}
-
-			tab.Drifted = append(tab.Drifted, res)
-			if e.Action == tasks.Deleted {
-				deleted = append(deleted, tasks.Finding{LogicalID: e.LogicalID, Type: e.ResourceType, PhysicalID: e.PhysicalID, Status: e.Action})
-			}
+// driftTabOf lists the stack's known drift.
+func (s *Server) driftTabOf(w *watchedStack, ref addrs.StackRef) (tab driftTab) {
+	var shown, withheld, written bool
+	deleted := map[string][]tasks.Finding{}
+	for _, f := range w.findings() {
+		stack := addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: f.Stack}
+		res := driftedResource{Stack: f.Stack, LogicalID: f.LogicalID, Type: f.Type, Status: tasks.Modified}
+		if f.ConstructPath != "" {
+			res.Name = addrs.InStack(f.Stack, f.LogicalID, f.ConstructPath)
 		}
-		if len(deleted) > 0 {
-			advice = append(advice, tasks.AdviceForDeleted(check.Stack, deleted...).Complete(s.options.Complete).Plain)
+		res.Properties = collections.Map(f.Properties, func(name string) difference { return difference{Path: name} })
+
+		values := w.reports[f.Run][resourceKey{stack, f.LogicalID}].differences
+		switch {
+		case f.Written:
+			res.Status = string(driftrecord.MayStillDiffer)
+			written = true
+		case f.Deleted:
+			res.Status = tasks.Deleted
+			deleted[f.Stack] = append(deleted[f.Stack], tasks.Finding{LogicalID: f.LogicalID, Type: f.Type, PhysicalID: f.PhysicalID, Status: tasks.Deleted})
+		case len(values) > 0:
+			res.Properties = values
+			shown = true
+		default:
+			withheld = withheld || w.reports[f.Run] == nil
 		}
+		tab.Drifted = append(tab.Drifted, res)
 	}
 
 	if shown {
@@ -164,7 +110,13 @@ func (s *Server) driftTabOf(w *watchedStack, runs *history) (tab driftTab) {
 	if withheld {
 		tab.DriftNotes = append(tab.DriftNotes, driftWithheld)
 	}
-	tab.DriftNotes = append(tab.DriftNotes, advice...)
+	if written {
+		tab.DriftNotes = append(tab.DriftNotes, "A resource may still differ after a run has written it, because a deploy sends only its own changes.")
+	}
+	for _, name := range slices.Sorted(maps.Keys(deleted)) {
+		stack := addrs.StackRef{Account: ref.Account, Region: ref.Region, Name: name}
+		tab.DriftNotes = append(tab.DriftNotes, tasks.AdviceForDeleted(stack, deleted[name]...).Complete(s.options.Complete).Plain)
+	}
 	return tab
 }
 
@@ -214,9 +166,4 @@ func driftDifferences(f tasks.Finding) (list []difference) {
 		list = append(list, difference{Path: d.Path, Old: valueText(d.Expected), New: valueText(d.Actual)})
 	}
 	return list
-}
-
-// topLevel returns the name of the top-level property in a path.
-func topLevel(path string) string {
-	return path[:strings.IndexAny(path+".", ".[")]
 }

@@ -1,12 +1,14 @@
 package e2e
 
 import (
+	"os/exec"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/teamsexample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
@@ -63,36 +65,46 @@ func TestWhatTheExampleForTeamsAllowsOnAPermanentStack(t *testing.T) {
 	}
 }
 
-func TestTheDefaultTeamsHaveTheRulesOfRelease080(t *testing.T) {
+func TestSetupAdmitsWhatTheScriptOfRelease0120Did(t *testing.T) {
+	script := filepath.Join(testfiles.Root(t), "internal/emulators/endtoend/testdata/teams-0.12.0/setup.sh")
+	text, err := exec.CommandContext(t.Context(), "bash", script, "--print-policy").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
 	target := policyfile.Target{Account: teamsControlAccount, Strict: true}
-	released, _ := policyfile.Check(withRoleIDs(t, guidetest.Page(t, "internal/emulators/endtoend/testdata/teams-0.8.0/policy.json")), target)
+	released, _ := policyfile.Check(withRoleIDs(t, string(text)), target)
 	current, _ := policyfile.Check(teamsPolicy(t), target)
 
-	if len(released.Rules) == 0 {
-		t.Fatal("the released policy has no rules")
-	}
-	if !reflect.DeepEqual(released.Rules, current.Rules) {
-		t.Errorf("the rules are %+v, want %+v", current.Rules, released.Rules)
+	for name, who := range teamsCallers() {
+		for _, ask := range teamsRequests(who) {
+			wantRole, _ := released.Decide(ask)
+			if role, _ := current.Decide(ask); !reflect.DeepEqual(role, wantRole) {
+				t.Fatalf("%s: %+v gets the role %+v, want %+v", name, ask, role, wantRole)
+			}
+			if got, want := current.Approvals(ask), released.Approvals(ask); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s: %+v needs the approvals %+v, want %+v", name, ask, got, want)
+			}
+		}
 	}
 }
 
-// The default teams have the rules of the releases 0.8.0 and 0.9.0, as the test above shows.
+func teamsCallers() map[string]admission.Who {
+	callers := map[string]admission.Who{"inbox/orders": {Inbox: "orders"}, "inbox/web": {Inbox: "web"}}
+	for role := range strings.FieldsSeq("platform-team approvers web-team web-deploy web-preview web-diff web-approve orders-team orders-deploy orders-approve") {
+		callers[role] = admission.Who{Principal: teamsRoleID(role) + ":ann"}
+	}
+	return callers
+}
+
 func TestApprovingInGitHubAdmitsNoFurtherRequest(t *testing.T) {
 	target := policyfile.Target{Account: teamsControlAccount, Strict: true}
 	released, _ := policyfile.Check(teamsPolicy(t), target)
-	text, err := testfiles.TeamsPolicy(t, `_acme/web"`, `_acme/web approve"`, "orders inbox", "orders approve inbox")
-	if err != nil {
-		t.Fatalf("%v: %s", err, text)
-	}
+	text := teamsexample.Policy(t, "github:", "approveInGitHub: true, github:")
 	current, findings := policyfile.Check(withRoleIDs(t, text), target)
 	if len(findings) > 0 {
 		t.Fatalf("policy check finds %+v", findings)
 	}
 
-	callers := map[string]admission.Who{"inbox/orders": {Inbox: "orders"}, "inbox/web": {Inbox: "web"}}
-	for _, role := range strings.Fields("platform-team approvers web-team web-deploy web-preview web-diff web-approve orders-team orders-deploy orders-approve") {
-		callers[role] = admission.Who{Principal: teamsRoleID(role) + ":ann"}
-	}
 	approvers := func(p admission.Policy, ask admission.Ask) (by []string) {
 		for _, a := range p.Approvals(ask) {
 			by = append(by, a.By...)
@@ -100,7 +112,7 @@ func TestApprovingInGitHubAdmitsNoFurtherRequest(t *testing.T) {
 		return by
 	}
 
-	for name, who := range callers {
+	for name, who := range teamsCallers() {
 		for _, ask := range teamsRequests(who) {
 			wantRole, wantRefusal := released.Decide(ask)
 			role, refusal := current.Decide(ask)
@@ -138,24 +150,4 @@ func teamsRequests(who admission.Who) (asks []admission.Ask) {
 		}
 	}
 	return asks
-}
-
-func TestTheExampleForTeamsChecksItsTeams(t *testing.T) {
-	for line, want := range map[string]string{
-		"shop Dev-Shop,Prod-Shop": `"stacks": ["Dev-Shop*", "Prod-Shop*"]`,
-		"shop Shop,web":           "The prefix web of shop overlaps another team's prefix web-.",
-		"shop web-shop":           "The prefix web-shop of shop overlaps",
-		"shop Shop,":              "is not NAME PREFIX",
-		"shop *":                  "is not NAME PREFIX",
-		"web Shop":                "The name web is taken",
-		"platform Shop":           "The name platform is taken",
-	} {
-		out, err := testfiles.TeamsPolicy(t, "orders Orders", line)
-		if !strings.Contains(out, want) {
-			t.Errorf("%s: the output lacks %q:\n%s", line, want, out)
-		}
-		if valid := strings.HasPrefix(want, `"stacks"`); valid != (err == nil) {
-			t.Errorf("%s: the script has ended with %v", line, err)
-		}
-	}
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/command"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/teamsexample"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
@@ -93,11 +93,7 @@ func (w *groupWorld) becomeCaller() {
 
 // teamsPolicy returns the example's admission policy as `policy put` stores it.
 func teamsPolicy(t *testing.T) []byte {
-	text, err := testfiles.TeamsPolicy(t)
-	if err != nil {
-		t.Fatalf("%v: %s", err, text)
-	}
-	return withRoleIDs(t, text)
+	return withRoleIDs(t, teamsexample.Policy(t))
 }
 
 func withRoleIDs(t *testing.T, policy string) []byte {

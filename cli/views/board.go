@@ -32,8 +32,11 @@ func (s *Streams) RolloutBoard(list []eventlog.Listed, b board.Board, now time.T
 		s.boardTable(t, now)
 	}
 
-	if len(b.Freezes) > 0 {
+	if len(b.Freezes)+len(b.Requests) > 0 {
 		s.Text("")
+	}
+	for _, r := range b.Requests {
+		s.Out.printWrapped(Clean(fmt.Sprintf("%s: run %s %s.", r.About, r.Run, r.Text)), 2)
 	}
 	for _, f := range b.Freezes {
 		s.Out.printWrapped(Clean(freezeSentence(f)), 2)
@@ -133,6 +136,9 @@ func (s *Streams) cellLines(cell board.Cell, now time.Time) (lines []string) {
 			text = p.yellow(text)
 		}
 		lines = append(lines, texts.JoinNonEmpty("  ", Clean(a.Name), text))
+	}
+	if cell.Drifted > 0 {
+		lines = append(lines, p.yellow(texts.Plural(cell.Drifted, "resource")+" with drift"))
 	}
 
 	if len(lines) == 0 {

@@ -54,6 +54,16 @@ func (s *Streams) RunTable(list []RunEntry) {
 	s.table(cells(heading), collections.Map(rows, cells), "command", "stacks", "by", "state")
 }
 
+// RunTables prints the runs of a caller's own stacks, and then any others.
+func (s *Streams) RunTables(own, others []RunEntry) {
+	s.RunTable(own)
+	if len(others) > 0 {
+		s.Text("")
+		s.Text("Runs of other stacks:")
+		s.RunTable(others)
+	}
+}
+
 func runRows(list []RunEntry) (rows []runRow) {
 	var stacks []addrs.StackRef
 	for _, e := range list {

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -75,6 +76,10 @@ func (s *Streams) StateTable(list []StateEntry) {
 	if showsCommits {
 		header = append(header, "commit")
 	}
+	showsDrift := slices.ContainsFunc(list, func(e StateEntry) bool { return e.Drift != nil })
+	if showsDrift {
+		header = append(header, "drift")
+	}
 
 	var rows [][]string
 	for _, e := range list {
@@ -89,6 +94,9 @@ func (s *Streams) StateTable(list []StateEntry) {
 		row := []string{e.Stack, e.Region, n, formatTime(e.LastModified), cmp.Or(e.Status, "-"), lock}
 		if showsCommits {
 			row = append(row, e.runs())
+		}
+		if showsDrift {
+			row = append(row, cmp.Or(e.Drift, &driftrecord.Summary{Status: "-"}).String())
 		}
 		rows = append(rows, row)
 	}

@@ -21,7 +21,7 @@ func connectUploads(cfg aws.Config, env Environment, reach *accounts.Accounts) f
 		bucket := s3store.NewClient(cfg, "")
 		admitter := &admission.Desk{
 			Engine: e, Bucket: bucket, Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
-			Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()},
+			Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()}, Inspect: reach.Inspect,
 		}
 		publisher := &admission.Publisher{Desk: admitter, Bucket: reach.AssetBuckets(), Registry: reach.Registry()}
 		finder := &admission.Publisher{Bucket: accounts.ListedAssets(reach), Registry: publisher.Registry}

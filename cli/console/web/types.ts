@@ -322,6 +322,7 @@ export interface Permission {
 export interface Board {
   tables: BoardTable[];
   freezes: Freeze[];
+  requests?: (Activity & { about: string })[];
   now: number;
 }
 
@@ -340,6 +341,7 @@ export interface Cell {
   running: Running[];
   activity: Activity[];
   frozen?: boolean;
+  drifted?: number;
 }
 
 /** What a line of the board is about. It links to the rollout, or else to the run. */

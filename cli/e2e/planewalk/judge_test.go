@@ -263,15 +263,20 @@ func (w *walk) judgeOffer(o offer) {
 // hasLostVersions reports whether the advice to repeat a revert was rightly refused, because a destroy has deleted the environment's
 // versions. The page of that revert reads no stack.
 func (w *walk) hasLostVersions(o offer, refusal error) bool {
-	if !strings.HasSuffix(o.kind, "rollout revert") || !strings.Contains(refusal.Error(), "none of the selected stacks has a version") {
+	_, named, isUnknown := strings.Cut(refusal.Error(), "none of the selected stacks has a version ")
+	if !strings.HasSuffix(o.kind, "rollout revert") || !isUnknown {
 		return false
 	}
 
 	all, err := w.runs.ListRuns(w.Context(), runlog.Filter{})
 	w.check(err)
+	made := slices.IndexFunc(all, func(h runlog.Header) bool {
+		return strings.HasPrefix(named, h.Root) || (h.Audit != nil && h.Audit.Rollout != "" && strings.HasPrefix(named, h.Audit.Rollout))
+	})
 	e := environments[slices.IndexFunc(environments, func(e environment) bool { return e.name == o.subject })]
-	return slices.ContainsFunc(all, func(h runlog.Header) bool {
-		return h.Command == runlog.CommandDestroy && h.Result == runlog.ResultSucceeded && h.Stack.Account == e.account
+	return made >= 0 && slices.ContainsFunc(all, func(h runlog.Header) bool {
+		isLater := h.FinishedAt.After(all[made].CreatedAt)
+		return h.Command == runlog.CommandDestroy && h.Result == runlog.ResultSucceeded && h.Stack.Account == e.account && isLater
 	})
 }
 

@@ -1,68 +1,81 @@
 package selftest
 
 import (
-	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// admitted checks that the admission policy (the rules for who may deploy which stacks) allows every deploy and destroy of the self-test
-// without an approval. If it does not, the result shows the rule to add.
-func (t *ControlPlane) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
-	c := finding.Check{Name: checkName + ": admission", Verdict: finding.Failed}
-	policy, err := admission.ReadPolicy(ctx, t.State)
-	if err != nil {
-		c.Detail = err.Error()
-		c.Next = "The self-test needs a valid admission policy, and an administrator's access to the state bucket."
-		return c
-	}
-	me := admission.Who{Principal: t.Principal}
-	for _, ask := range []admission.Ask{
-		{Who: me, Command: runlog.CommandDeploy, Stack: t.ref(submitted)},
-		{Who: me, Command: runlog.CommandDestroy, Stack: t.ref(submitted)},
-		{Who: admission.Who{Inbox: Inbox}, Command: runlog.CommandDeploy, Stack: t.ref(uploaded)},
-		{Who: me, Command: runlog.CommandDestroy, Stack: t.ref(uploaded)},
-	} {
-		ask.Own = t.Account
-		if i := slices.Index(policy.Explain(ask), ""); i < 0 || policy.Rules[i].Approval != nil {
-			c.Detail = fmt.Sprintf("no rule lets %s %s %s* without an approval", ask.Who, ask.Command, StackPrefix)
-			c = c.WithNext("Make this the first rule of the admission policy, with ", diag.Slipway("policy put", "FILE"), ": ", t.rule(policy))
-			return c
+// place is an account that the self-test deploys to.
+type place struct {
+	account, region string
+	// role is nil if runs use the control plane's own permissions.
+	role *admission.Role
+}
+
+// places returns each account that the policy lets somebody deploy to, with the first role and region that it names there. A policy without
+// any gives the control plane's account.
+func (t *ControlPlane) places(policy admission.Policy) (list []place) {
+	add := func(p place) {
+		if !slices.ContainsFunc(list, func(other place) bool { return other.account == p.account }) {
+			list = append(list, p)
 		}
 	}
-	return finding.Check{Name: c.Name, Verdict: finding.OK, Detail: "the policy admits the test"}
-}
 
-func (t *ControlPlane) ref(stack string) addrs.StackRef {
-	return addrs.StackRef{Account: t.Account, Region: t.Region, Name: stack}
-}
-
-// rule returns, as JSON, the rule that the user must add to the admission policy to allow the self-test. The new rule needs an IAM role to
-// deploy with, so it copies the first role in the policy that belongs to the control plane's account. A placeholder replaces that role's
-// external ID.
-func (t *ControlPlane) rule(policy admission.Policy) string {
-	rule := admission.Rule{
-		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},
-		Commands: []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy)},
-	}
 	for _, r := range policy.Rules {
+		region := t.Region
+		if len(r.Regions) > 0 && !texts.MatchesAny(r.Regions, region) && !strings.ContainsAny(r.Regions[0], "*?[") {
+			region = r.Regions[0]
+		}
+
 		for _, role := range r.Roles {
-			if rule.Roles == nil && strings.Contains(role.ARN, "::"+t.Account+":") {
-				rule.Roles = []admission.Role{{ARN: role.ARN, SourceIdentity: role.SourceIdentity}}
-				if role.ExternalID != "" {
-					rule.Roles[0].ExternalID = "EXTERNAL_ID"
-				}
-			}
+			parsed, _ := arn.Parse(role.ARN) // The policy has been checked.
+			add(place{parsed.AccountID, region, &admission.Role{ARN: role.ARN, ExternalID: role.ExternalID, SourceIdentity: role.SourceIdentity}})
+		}
+		if len(r.Roles) == 0 && len(r.Accounts) == 0 && r.Lists(runlog.CommandDeploy) {
+			add(place{account: t.Account, region: region})
 		}
 	}
-	text, _ := json.Marshal(rule) // The rule has only strings and booleans, so encoding can't fail.
-	return string(text)
+
+	if len(list) == 0 {
+		return []place{{account: t.Account, region: t.Region}}
+	}
+	return list
+}
+
+// missingRules returns the rules that the policy needs in order to allow every deploy and destroy of the self-test without an approval.
+func (t *ControlPlane) missingRules(policy admission.Policy, places []place) (rules []admission.Rule) {
+	me := admission.Who{Principal: t.Principal}
+	for i, p := range places {
+		asks := []admission.Ask{{Who: me, Command: runlog.CommandDeploy}, {Who: me, Command: runlog.CommandDestroy}}
+		rule := admission.Rule{
+			Name: doctor.SelfTestRule, Principals: []string{t.Principal}, Stacks: []string{StackPrefix + "*"}, Accounts: []string{p.account},
+			Commands: []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy)},
+		}
+		if i == 0 {
+			asks = append(asks, admission.Ask{Who: admission.Who{Inbox: Inbox}, Command: runlog.CommandDeploy})
+			rule.Inboxes = []string{Inbox}
+		}
+		if p.role != nil {
+			rule.Roles = []admission.Role{*p.role}
+		}
+
+		isRefused := func(ask admission.Ask) bool {
+			ask.Own = t.Account
+			ask.Stack = addrs.StackRef{Account: p.account, Region: p.region, Name: StackPrefix + randomHex()}
+			deciding := slices.Index(policy.Explain(ask), "")
+			return deciding < 0 || policy.Rules[deciding].Approval != nil
+		}
+		if slices.ContainsFunc(asks, isRefused) {
+			rules = append(rules, rule)
+		}
+	}
+	return rules
 }

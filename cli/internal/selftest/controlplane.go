@@ -8,8 +8,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
@@ -27,7 +33,7 @@ const (
 	sweepTimeout = 6 * time.Minute
 )
 
-// ControlPlane is the self-test of a control plane. One of its stacks is submitted in the same way as by the CLI, and the other is uploaded
+// ControlPlane is the self-test of a control plane. It submits a stack to each account in the same way as the CLI, and uploads another
 // to an inbox. It needs an administrator's credentials.
 type ControlPlane struct {
 	Test
@@ -36,16 +42,22 @@ type ControlPlane struct {
 	State, Uploads *s3store.Store
 	// Principal is the aws:userid of the person who runs the self-test.
 	Principal string
+	// StoreRules puts some rules first in the admission policy, in place of those of an earlier self-test.
+	StoreRules func(context.Context, []admission.Rule) error
 }
 
 // Run performs the self-test. Before changing anything, it calls the confirm callback, and stops if that returns an error. It cleans up
 // even if ctx is cancelled.
-func (t *ControlPlane) Run(ctx context.Context, confirm func(stacks []string) error) ([]finding.Check, error) {
-	submitted := t.route("command line", t.deploy)
-	uploaded := t.route("inbox", t.upload)
-	// The uploaded archives are deleted first, so that a delayed S3 event can't start another deploy.
-	uploaded.stop = func(ctx context.Context) error { return erase(ctx, t.Uploads, uploadKey()) }
-	t.checks = []finding.Check{t.admitted(ctx, submitted.stack, uploaded.stack)}
+func (t *ControlPlane) Run(ctx context.Context, confirm func(stacks []string) error) (_ []finding.Check, err error) {
+	policy, err := admission.ReadPolicy(ctx, t.State)
+	if err != nil {
+		return []finding.Check{{
+			Name: checkName + ": admission", Verdict: finding.Failed, Detail: err.Error(),
+			Next: "The self-test needs a valid admission policy, and an administrator's access to the state bucket.",
+		}}, nil
+	}
+	policy.Rules = slices.DeleteFunc(policy.Rules, func(r admission.Rule) bool { return r.Name == doctor.SelfTestRule })
+
 	for _, rule := range t.Delivery.CheckRules(ctx) {
 		if rule.Verdict == finding.Warning {
 			t.require(rule)
@@ -54,11 +66,25 @@ func (t *ControlPlane) Run(ctx context.Context, confirm func(stacks []string) er
 	if t.failed() {
 		return t.checks, nil
 	}
-	if err := confirm([]string{submitted.stack, uploaded.stack}); err != nil {
+
+	places := t.places(policy)
+	routes := t.routes(places)
+	rules := t.missingRules(policy, places)
+	items := collections.Map(routes, func(r route) string { return r.stack + " in account " + r.account + ", " + r.region })
+	if len(rules) > 0 {
+		items = append(items, "Until the test ends, the admission policy lets you deploy "+StackPrefix+"* without an approval.")
+	}
+	if err := confirm(items); err != nil {
 		return nil, err
 	}
+
+	defer func() { err = errors.Join(err, t.StoreRules(context.WithoutCancel(ctx), nil)) }()
+	if err := t.StoreRules(ctx, rules); err != nil {
+		return nil, err
+	}
+
 	deadline := t.Clock.Now().Add(sweepTimeout)
-	if err := t.runRoutes(ctx, submitted, uploaded); err != nil {
+	if err := t.runRoutes(ctx, routes...); err != nil {
 		return nil, err
 	}
 	if !t.failed() {
@@ -67,10 +93,28 @@ func (t *ControlPlane) Run(ctx context.Context, confirm func(stacks []string) er
 	return t.checks, nil
 }
 
-func (t *ControlPlane) route(name string, start starter) route {
+// routes returns the route of the command line for each place, and that of the inbox for the first.
+func (t *ControlPlane) routes(places []place) (routes []route) {
+	for _, p := range places {
+		name := "command line"
+		if len(places) > 1 {
+			name = "account " + p.account
+		}
+		routes = append(routes, t.route(name, p, t.deploy))
+	}
+
+	uploaded := t.route("inbox", places[0], t.upload)
+	// The uploaded archives are deleted first, so that a delayed S3 event can't start another deploy.
+	uploaded.stop = func(ctx context.Context) error { return erase(ctx, t.Uploads, uploadKey()) }
+	return append(routes, uploaded)
+}
+
+func (t *ControlPlane) route(name string, p place, start starter) route {
+	at := addrs.StateAddress{StackRef: addrs.StackRef{Account: p.account}, AccountPrefix: p.account != t.Account}
+	prefix := stackstate.New(&state.Store{Account: t.Account}, nil).Of(at).Prefix()
 	return route{
-		name: name, stack: StackPrefix + randomHex(), steps: queueSteps(), start: start,
-		state: func() objectstore.Store { return t.State }, statePrefix: layout.DefaultPrefix, deployer: "The execution role", modelled: true,
+		name: name, stack: StackPrefix + randomHex(), account: p.account, region: p.region, steps: queueSteps(), start: start,
+		state: func() objectstore.Store { return t.State }, statePrefix: prefix, deployer: "The execution role", modelled: true,
 	}
 }
 

@@ -3,6 +3,7 @@
 package selftest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -74,8 +75,10 @@ type starter func(ctx context.Context, stack, resources string) (runID string, e
 // route is one way to start deploys, with the stack and the steps that test it.
 type route struct {
 	name, stack string
-	steps       []step
-	start       starter
+	// account and region replace those of the Test, unless they are empty.
+	account, region string
+	steps           []step
+	start           starter
 	// stop, if set, makes sure that no further deploy starts.
 	stop func(context.Context) error
 	// state returns the state bucket, in which the stack's keys begin with statePrefix.
@@ -114,6 +117,8 @@ func (t *Test) runRoutes(ctx context.Context, routes ...route) (err error) {
 	defer os.RemoveAll(t.dir)
 	for _, r := range routes {
 		if !t.failed() {
+			t.Account = cmp.Or(r.account, t.Account)
+			t.Region = cmp.Or(r.region, t.Region)
 			t.runLifecycle(ctx, r)
 		}
 	}

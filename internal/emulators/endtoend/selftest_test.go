@@ -4,7 +4,6 @@ package endtoend
 
 import (
 	"context"
-	"encoding/json"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
@@ -33,11 +32,7 @@ func (c lockedDownAccount) shortenSweepInterval(plane string) {
 
 func (c lockedDownAccount) selfTest(plane string) {
 	command := []string{"doctor", "--self-test", "--yes"}
-	var refused struct{ Checks []struct{ Next string } }
-	c.ok(nil, json.Unmarshal(c.admin.prints(c.T, append(command, "--json"), 1, "no rule lets inbox/self-test"), &refused))
-	_, rule, _ := strings.Cut(refused.Checks[0].Next, "`: ")
-	c.admin.putRules(c.T, rule)
-	c.admin.prints(c.T, command[:2], 1, "approval is needed")
+	c.admin.prints(c.T, command[:2], 1, "Until the test ends, the admission policy lets you", "approval is needed")
 
 	c.Logf("%s", c.admin.prints(c.T, command, 0, "ok self-test: inbox, rollback", "ok self-test: sweep", "the model has"))
 	c.hasQueues("SlipwaySelfTest", 0)

@@ -7,16 +7,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	cwprovider "github.com/slipway-cdk/slipway/pkg/providers/sdk/cloudwatch"
@@ -61,14 +58,23 @@ func (c *company) advised(command string) string {
 	return found[1]
 }
 
-// replacesTheTeams edits only the script, and runs it while the OIDC provider is denied.
+// replacesTheTeams edits only the file. The new team has an execution role of its own.
 func (c *company) replacesTheTeams() {
-	script := filepath.Join(c.Dir, "platform", "setup.sh")
-	teams := `teams=("shop Dev-Shop,Prod-Shop ` + guideRegion + "," + edgeRegion + ` _acme/shop approve")`
-	text := regexp.MustCompile(`(?s)teams=\(.*?\)`).ReplaceAllString(c.read(script), teams)
-	c.write(script, strings.Replace(text, "alarm_email=", "alarm_email=ops@example.com", 1))
+	file := filepath.Join(c.Dir, "teams.yaml")
+	head, teams, _ := strings.Cut(c.read(file), "\nteams:\n")
+	head = strings.Replace(head, "profile: control", "profile: control, alarmEmail: ops@example.com", 1) + "\nteams:\n"
+	const shop = "  shop: {prefixes: [Dev-Shop, Prod-Shop], regions: " + edgeRegion + ", github: _acme/shop, approveInGitHub: true, " +
+		"executionPolicy: arn:aws:iam::aws:policy/AdministratorAccess}\n"
 
-	c.says(0, "PROFILE_FOR_PROVIDER=slipway-approvers platform/setup.sh", "AccessDenied", "OIDC provider could not be created", "Development is account")
+	c.write(file, head+shop)
+	c.says(1, "slipway setup teams.yaml --yes", "is not in the file, but still has stacks")
+	c.write(file, strings.Replace(head, "profile: prod", "profile: dev", 1)+teams)
+	c.says(1, "slipway setup teams.yaml --yes", "the profile dev belongs to account "+c.dev)
+
+	// One team takes over the stacks of the two others.
+	c.write(file, head+shop+"  rest: {prefixes: [web-, Orders]}\n")
+	c.says(0, "slipway setup teams.yaml --yes", "remove setup: web in production", "create role slipway-execution-slipway.shop", "The set-up is complete")
+	c.addProfile("shop-team")
 
 	role := succeeds(iam.NewFromConfig(c.configOf(c.dev)).GetRole(c.t.Context(), &iam.GetRoleInput{RoleName: new(descriptor.ReadOnlyRole)}))(c.t)
 	if trust := *role.Role.AssumeRolePolicyDocument; strings.Contains(trust, "web-team") {
@@ -76,6 +82,12 @@ func (c *company) replacesTheTeams() {
 	}
 	c.says(0, "slipway state pull SlipwayControlPlane --direct | grep --count ':slipway-alarms'")
 	c.standInForSubjects(map[string]string{"shop-deploy": "shop:ref:refs/heads/main", "shop-approve": "shop:environment:slipway-approval"})
+}
+
+func (c *company) addProfile(role string) {
+	for _, setting := range []string{"role_arn " + c.roleARN(role), "source_profile control", "region " + guideRegion} {
+		c.Run("aws configure set " + setting + " --profile slipway-" + role)
+	}
 }
 
 // synthShop writes the app, and returns the templates by the names of the stacks.
@@ -207,57 +219,4 @@ func (c *company) deploysInAnEmergency() {
 	c.productionHas("hotfix")
 	c.says(0, "slipway runs show Prod-ShopEdge"+asShop, "credentials arn:aws:iam::"+c.own)
 	c.says(0, "slipway diff Prod --fail"+onShop)
-}
-
-func TestTheScriptForTeamsKeepsASetUpOfRelease080(t *testing.T) {
-	if sample.Partial(t) {
-		t.Skip("it installs a control plane of its own, so it runs only with SAMPLE=1")
-	}
-	c := newCompany(t)
-	c.Run("cp -R slipway/examples/teams released")
-	for _, name := range []string{"setup.sh", "platform.yaml", "team.yaml", "policy.json"} {
-		c.write(filepath.Join(c.Dir, "released", name), c.read(filepath.Join("testdata", "teams-0.8.0", name)))
-	}
-
-	// The rules have the IDs of all roles, and the external IDs.
-	const rules = "slipway policy show --json | jq -e .policy.rules"
-	c.Run("released/setup.sh && " + rules + " > before.json")
-	// The emulator's Cloud Control only stores the stack's provider, and does not create it in IAM.
-	c.Run("aws iam create-open-id-connect-provider --url https://token.actions.githubusercontent.com --client-id-list sts.amazonaws.com --profile control")
-
-	c.Run("slipway/examples/teams/setup.sh")
-
-	if strings.Contains(c.Output, "could not be created") {
-		t.Errorf("the script has warned of the existing provider:\n%s", c.Output)
-	}
-	c.Run(rules + " | cmp - before.json")
-	list := &cloudcontrol.ListResourcesInput{TypeName: new("AWS::IAM::OIDCProvider")}
-	if kept := succeeds(cloudcontrol.NewFromConfig(c.config()).ListResources(t.Context(), list))(t); len(kept.ResourceDescriptions) != 1 {
-		t.Error("the stack's OIDC provider was deleted")
-	}
-
-	// A team gets the role that approves only while it asks for it, and keeps its other rules.
-	script := filepath.Join(c.Dir, "slipway/examples/teams/setup.sh")
-	plain := c.read(script)
-	hasRole := func() bool {
-		_, err := iam.NewFromConfig(c.config()).GetRole(t.Context(), &iam.GetRoleInput{RoleName: new("web-approve")})
-		return err == nil
-	}
-	if hasRole() {
-		t.Error("the role web-approve exists without a request")
-	}
-
-	c.write(script, strings.Replace(plain, `_acme/web"`, `_acme/web approve"`, 1))
-	c.Run("slipway/examples/teams/setup.sh")
-	if !hasRole() {
-		t.Error("the role web-approve was not created")
-	}
-	c.Run(rules + ` | jq 'map(select(.name != "main branch of web in production"))' | cmp - before.json`)
-
-	c.write(script, plain)
-	c.Run("slipway/examples/teams/setup.sh")
-	if hasRole() {
-		t.Error("the role web-approve was not deleted")
-	}
-	c.Run(rules + " | cmp - before.json")
 }

@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
@@ -25,13 +26,13 @@ import (
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
-// teamsGuides lists the guide that runs the script of examples/teams, and then those that continue with its control plane.
+// teamsGuides lists the guide that applies the file of examples/teams, and then those that continue with its control plane.
 var teamsGuides = []string{
 	"docs/control-plane/teams.md", "docs/control-plane/callers.md", "docs/control-plane/access.md",
 	"docs/control-plane/approvals.md", "docs/control-plane/inboxes.md",
 }
 
-// The unchanged script of examples/teams sets up three new accounts. The bridge enforces the IAM policies of the callers, the functions and
+// The unchanged file of examples/teams sets up three new accounts. The bridge enforces the IAM policies of the callers, the functions and
 // the execution roles.
 func TestCallersDoAWholeDaysWork(t *testing.T) {
 	c := newCompany(t)
@@ -39,7 +40,7 @@ func TestCallersDoAWholeDaysWork(t *testing.T) {
 	c.Directives["approve"] = func(string) { c.Run("slipway runs approve --yes --profile slipway-approvers " + c.onlyWaitingRun()) }
 
 	c.Follow(c.page(teamsGuides[0]))
-	c.repeatsTheScript()
+	c.repeatsTheSetup()
 	c.standInForGitHub()
 	for _, page := range teamsGuides[1:] {
 		c.Follow(c.page(page))
@@ -67,25 +68,25 @@ func newCompany(t *testing.T) *company {
 	skipWithoutFunctions(t)
 	c := &company{newReader(t)}
 	c.must(os.CopyFS(filepath.Join(c.Dir, "slipway/examples/teams"), os.DirFS(filepath.Join(testfiles.Root(t), "examples/teams"))))
-	// The script's bootstrap finds the emulator's control plane there, and so builds none.
-	c.must(os.Symlink(filepath.Join(c.Dir, "infra"), filepath.Join(c.Dir, "slipway/examples/teams/infra")))
+	file := filepath.Join(c.Dir, "slipway/examples/teams/teams.yaml")
+	c.write(file, strings.NewReplacer("111122223333", c.own, "777788889999", c.dev, "444455556666", c.prod).Replace(c.read(file)))
 	return c
 }
 
 func (c *company) roleARN(name string) string { return "arn:aws:iam::" + c.own + ":role/" + name }
 
-// repeatsTheScript checks that a second run keeps the admission policy, and so the roles' IDs and the external IDs.
-func (c *company) repeatsTheScript() {
+// repeatsTheSetup checks that a second run keeps the admission policy, and so the roles' IDs and the external IDs.
+func (c *company) repeatsTheSetup() {
 	c.Run("slipway policy show > before.json")
 	if ids := externalID.FindAllString(c.read(filepath.Join(c.Dir, "before.json")), -1); len(slices.Compact(slices.Sorted(slices.Values(ids)))) != 2 {
 		c.t.Errorf("the policy has the external IDs %q, want one for each account", ids)
 	}
-	c.Run("platform/setup.sh")
-	if strings.Contains(c.Output, "Stored ") {
-		c.t.Errorf("the second run has stored a policy:\n%s", c.Output)
-	}
+	c.Run("slipway setup teams.yaml --json 2>/dev/null")
+	c.must(shapes.CheckPrinted("setup", []byte(c.Output)))
+	c.printed(`"applied": false`, "the control plane can assume arn:aws:iam::"+c.dev, "the control plane can assume arn:aws:iam::"+c.prod)
 	c.Run("slipway policy show | cmp - before.json")
-	c.Run("slipway doctor")
+	c.Run(`slipway doctor --json | jq -e '.checks | map(select(.name | startswith("account"))) | length == 4 and all(.verdict == "ok")'`)
+	c.says(0, "slipway doctor --profile slipway-web-team", "the control plane can assume arn:aws:iam::"+c.prod)
 
 	roles, err := iam.NewFromConfig(c.config()).ListRoles(c.t.Context(), &iam.ListRolesInput{})
 	c.must(err)

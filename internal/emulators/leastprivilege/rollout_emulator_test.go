@@ -95,6 +95,10 @@ func (w *world) rollout() {
 	}
 	w.call("rollout", durable.Input{Action: "admit", Upload: admission.RolloutKey(userID, "gone")}, &struct{}{})
 	w.revert(p)
+
+	w.put(stateBucket, "slipway/drift/cdkd/"+w.env.Account()+"/"+region+"/web.json", []byte(`{"version":1}`))
+	_, err := p.Capabilities().RolloutQueries.Board(w.Context())
+	w.must(err)
 	w.rolloutOfInbox()
 }
 

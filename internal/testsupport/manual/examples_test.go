@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/internal/testsupport/teamsexample"
 )
 
 // Other tests check the example file. A reader copies it from the manual, so the copy must not differ.
@@ -20,11 +20,7 @@ func TestTheManualShowsTheDeployWorkflowUnchanged(t *testing.T) {
 
 func TestTheGuidesForTeamsQuoteTheExamplePolicy(t *testing.T) {
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	policy, err := testfiles.TeamsPolicy(t, `_acme/web"`, `_acme/web approve"`)
-	if err != nil {
-		t.Fatalf("%v: %s", err, policy)
-	}
-	policy = words(policy)
+	policy := words(teamsexample.Policy(t))
 	rule := regexp.MustCompile("```json\n([^`]*\"principals\"[^`]*)```")
 	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "inboxes.md"} {
 		shown := rule.FindAllStringSubmatch(read(t, filepath.Join(root, "docs/control-plane", page)), -1)

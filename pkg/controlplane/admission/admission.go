@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
@@ -57,6 +58,8 @@ type Desk struct {
 	// Reports writes results to S3, where the caller can read them. The Answer method needs it to respond to commands such as listing
 	// stacks.
 	Reports *Reports
+	// Inspect is accounts.Accounts.Inspect. It may be nil.
+	Inspect func(context.Context, inspection.Request) inspection.Role
 }
 
 var _ run.Admission = (*Desk)(nil)
@@ -128,7 +131,7 @@ func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
 	a.audit.SourceURL = audit.SourceURL(sub.SourceURL)
 	a.audit.Subject = audit.Subject(sub.Commit, sub.Subject)
 	a.audit.Message = audit.Message(sub.Message)
-	a.audit.PrincipalARN = a.policy.arnOf(a.uploadKey.who.Principal)
+	a.audit.PrincipalARN = a.policy.ARNOf(a.uploadKey.who.Principal)
 }
 
 // caller returns the text that names the caller in locks and logs, in the form "NAME as ID". NAME is the name that the caller claims to
@@ -196,8 +199,8 @@ func (a *uploadAdmission) submission(ctx context.Context) (request.Request, erro
 	sub := run.Submission{
 		Command: s.Command, Of: s.Of, Options: s.Options, PlanRun: s.PlanRun, Caller: a.caller(s.Caller), Parameters: s.Parameters, Commit: s.Commit,
 		ShowPlan: s.ShowPlan, Unreviewed: s.Unreviewed, SourceURL: s.SourceURL, Watch: s.Watch, Hotswap: s.Hotswap,
-		Consented: s.Consented,
-		Subject:   s.Subject, Message: s.Message,
+		Consented: s.Consented, Executed: s.Executed,
+		Subject: s.Subject, Message: s.Message,
 	}
 	a.startAudit(s.Caller, sub)
 	if s.Detach {
@@ -209,6 +212,7 @@ func (a *uploadAdmission) submission(ctx context.Context) (request.Request, erro
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
 		return request.Request{}, rejection("invalid_submission", "the submission does not say what to plan", "", "")
 	}
+	a.audit.For = sub.PlansFor()
 	a.account = s.Account
 	return a.submitted(ctx, s, sub)
 }

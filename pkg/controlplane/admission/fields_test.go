@@ -36,6 +36,9 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 // harmlessFields lists the request fields that a caller can set. Each key is a reason why the fields in its value can't give the caller
 // more than the admission policy allows. The fields of request.Options are not listed, because option.Table decides on them.
 var harmlessFields = map[string]string{
+	"it only reads under the roles of the caller's rules, or proves that the caller knows all roles": `admission.Submission: inspect
+		inspection.Query: qualifier regions proof`,
+	"it only labels the caller's own plan": `admission.Submission: executed`,
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region
 		admission.Options: flow environments stacks exclusively region role

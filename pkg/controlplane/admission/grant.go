@@ -119,7 +119,7 @@ func (g *Grant) denied(why string) error {
 func (g *Grant) Principal() string { return g.a.uploadKey.who.Principal }
 
 // PrincipalARN returns the ARN of the caller's IAM role or user, or "" if the admission policy does not name the caller by an ARN.
-func (g *Grant) PrincipalARN() string { return g.a.policy.arnOf(g.Principal()) }
+func (g *Grant) PrincipalARN() string { return g.a.policy.ARNOf(g.Principal()) }
 
 // Caller returns the text that names the principal who uploaded the command, in the form "NAME as ID". NAME is the given name, which is not
 // verified. ID is the verified identity.

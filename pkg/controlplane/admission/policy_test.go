@@ -80,7 +80,7 @@ func TestDecide(t *testing.T) {
 				if no != nil {
 					t.Fatalf("refused: %v", no)
 				}
-				if got := arnOf(role); got != tt.role {
+				if got := ARNOf(role); got != tt.role {
 					t.Errorf("the role is %q, want %q", got, tt.role)
 				}
 				return
@@ -97,7 +97,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func arnOf(r *acting.Role) string {
+func ARNOf(r *acting.Role) string {
 	if r == nil {
 		return ""
 	}

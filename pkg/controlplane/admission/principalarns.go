@@ -30,9 +30,9 @@ func namedPrincipals(body []byte) (found []namedPrincipal) {
 	return found
 }
 
-// arnOf returns the ARN of a caller's role or user, or "" if the policy does not have it. A pattern that can match other roles too names
+// ARNOf returns the ARN of a caller's role or user, or "" if the policy does not have it. A pattern that can match other roles too names
 // nobody.
-func (p Policy) arnOf(principal string) string {
+func (p Policy) ARNOf(principal string) string {
 	id, _, _ := strings.Cut(principal, ":")
 	for _, named := range p.named {
 		if named.pattern == principal || named.pattern == id+":*" {

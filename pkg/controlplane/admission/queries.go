@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/execution"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
@@ -29,7 +30,7 @@ var _ run.Queries = (*Desk)(nil)
 
 // Handles implements run.Queries.
 func (*Desk) Handles(command runlog.Command) bool {
-	return slices.Contains([]runlog.Command{tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit, tasks.Freeze}, command)
+	return slices.Contains([]runlog.Command{tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit, tasks.Freeze, tasks.Doctor}, command)
 }
 
 // Answer implements run.Queries. It handles a command that deploys nothing, such as listing stacks or approving a run. It writes the
@@ -50,6 +51,8 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 	case tasks.Freeze:
 		response, err = a.freeze(ctx, sub)
 		done.Audit = a.audit
+	case tasks.Doctor:
+		response, err = a.inspectRoles(ctx, *cmp.Or(sub.Inspect, &inspection.Query{}))
 	case tasks.StateList:
 		response, err = a.listStacks(ctx)
 	case tasks.StackView:

@@ -64,7 +64,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		frozen = a.freezeOfWaiting(h, req, asked)
 		review := runlog.Review{
 			Approved: decision.Verdict == approval.Approve, Principal: a.uploadKey.who.Principal, Name: clip(sub.Caller),
-			PrincipalARN: a.policy.arnOf(a.uploadKey.who.Principal), At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
+			PrincipalARN: a.policy.ARNOf(a.uploadKey.who.Principal), At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
 			Stacks: slices.DeleteFunc(asked.Unreviewed(), func(s addrs.StackRef) bool { return !slices.Contains(mine, s) }),
 		}
 		repeated := func(r runlog.Review) bool { return r.Principal == review.Principal && r.Approved == review.Approved }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
@@ -109,6 +110,8 @@ type Submission struct {
 	Watch bool `json:"watch,omitempty"`
 	// Hotswap is that of run.Submission.
 	Hotswap bool `json:"hotswap,omitempty"`
+	// Executed is that of run.Submission.
+	Executed bool `json:"executed,omitempty"`
 	// FindAssets asks the plan of a deploy to report the assets that need no upload.
 	FindAssets bool `json:"findAssets,omitempty"`
 	// Decision is the reviewer's approval or rejection, if Command is tasks.Approve.
@@ -117,6 +120,8 @@ type Submission struct {
 	Search *audit.Filter `json:"search,omitempty"`
 	// View is the web console's query, if Command is tasks.StackView.
 	View *stackview.Query `json:"view,omitempty"`
+	// Inspect is set if Command is tasks.Doctor.
+	Inspect *inspection.Query `json:"inspect,omitempty"`
 	// Freeze is set if Command is tasks.Freeze.
 	Freeze *freeze.Order `json:"freeze,omitempty"`
 }

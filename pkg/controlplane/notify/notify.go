@@ -53,7 +53,7 @@ var detailTypes = map[runlog.EventType]string{
 }
 
 // quietCommands only read, and cause no notifications.
-var quietCommands = []runlog.Command{runlog.CommandPlan, tasks.StateList, tasks.StackView, tasks.Audit}
+var quietCommands = []runlog.Command{runlog.CommandPlan, tasks.StateList, tasks.StackView, tasks.Audit, tasks.Doctor}
 
 // Notifier sends the notifications of one control plane. It is safe for concurrent use.
 type Notifier struct {

@@ -50,7 +50,7 @@ const (
 const MaxStacks = 500
 
 // reads lists the read-only commands.
-var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit}
+var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit, tasks.Doctor}
 
 // FileOf returns the layout.Entry that defines where a command's audit records are stored in the bucket. Read-only commands have a
 // separate location.

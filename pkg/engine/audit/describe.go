@@ -133,6 +133,14 @@ func CommandName(command runlog.Command, a *runlog.Audit) string {
 	return string(command)
 }
 
+// CommandOf returns the command of a run. If a deploy, a destroy or a rollback has failed in its plan, the plan's run stands for it.
+func CommandOf(h runlog.Header) runlog.Command {
+	if h.Result == runlog.ResultFailed && h.Audit != nil {
+		return cmp.Or(h.Audit.For, h.Command)
+	}
+	return h.Command
+}
+
 // Revert returns a revert's version and cause, such as "to version 1, requested by web/ann". It returns "" for any other run.
 // The requester has chosen the stage and the alarm, so their texts are quoted.
 func Revert(a *runlog.Audit) string {

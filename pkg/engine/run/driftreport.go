@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -39,6 +42,12 @@ func (e *Engine) reportDrift(ctx context.Context, req request.Request, found *pl
 		ev.Command = req.Command
 	}
 	e.events().Write(ctx, found.Events...)
+
+	known := driftrecord.Store{States: stackstate.New(e.States, e.Log)}
+	err := known.Checked(ctx, runID, e.Clock.Now(), found.Readings)
+	if err != nil && !awscall.Denied(err) { // A role that may not write the record can still deploy.
+		return fmt.Errorf("recording the drift of run %s: %w", runID, err)
+	}
 
 	body, err := format.Marshal(found.Report)
 	switch {

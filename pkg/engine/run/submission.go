@@ -46,6 +46,8 @@ type Submission struct {
 	Hotswap bool
 	// Transient is true for a plan run that only the submitting process uses. A mode need not store such a run.
 	Transient bool
+	// Executed is true for a plan that the caller goes on to carry out.
+	Executed bool
 	// ReadOnly is true if the user's command changes nothing. Interrupted runs are then reported instead of recovered.
 	ReadOnly bool
 	// Reverts limits a rollback to the runs whose IDs begin with one of these prefixes. A control plane does not support it.
@@ -60,4 +62,12 @@ type Submission struct {
 func (s Submission) Deploys() bool {
 	deploys := s.Command == runlog.CommandDeploy || (s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy)
 	return s.Options.Revert == nil && (deploys || (s.Options.Task != nil && s.Options.Task.Templates))
+}
+
+// PlansFor returns runlog.Audit.For.
+func (s Submission) PlansFor() runlog.Command {
+	if s.Command != runlog.CommandPlan || !s.Executed {
+		return ""
+	}
+	return s.Of
 }

@@ -117,6 +117,7 @@ func (d Desk) prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	req.Audit.AllowChange = audit.AllowChange(sub.Options)
 	req.Audit.SourceURL = audit.SourceURL(sub.SourceURL)
 	req.Audit.Subject = audit.Subject(sub.Commit, sub.Subject)
+	req.Audit.For = sub.PlansFor()
 	req.Audit.Message = audit.Message(sub.Message)
 	if !sub.Deploys() {
 		return req, nil

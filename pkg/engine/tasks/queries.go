@@ -14,6 +14,8 @@ const (
 	StackView runlog.Command = "stack-view"
 	// Audit is the command that searches the audit trail. The trail contains only the summaries of runs, which every caller may read.
 	Audit runlog.Command = "audit"
+	// Doctor assumes execution roles as a deploy would, and reports their permissions and the asset storage of their accounts.
+	Doctor runlog.Command = "doctor"
 )
 
 // Freeze begins or ends a freeze. A control plane executes it immediately too, but a rule must list it.

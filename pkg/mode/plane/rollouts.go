@@ -1,12 +1,16 @@
 package plane
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Rollouts starts and controls rollouts. The command line reads their progress from the run log. Each call returns once the request is
@@ -33,4 +37,14 @@ type RolloutQueries interface {
 	Versions(ctx context.Context) ([]versions.Deployed, error)
 	// Board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution.
 	Board(ctx context.Context) (board.Board, error)
+}
+
+// ReadBoard returns the board of a Plane, with the runs that only its viewer can list.
+func ReadBoard(ctx context.Context, can Capabilities, log runlog.Store, now time.Time) (board.Board, error) {
+	listing := parallel.Start(func() ([]runlog.Header, error) { return board.RunsFor(ctx, log) })
+	b, err := can.RolloutQueries.Board(ctx)
+	runs, unlisted := listing.Result()
+
+	b.AddRuns(runs, can.Principal, now)
+	return b, cmp.Or(err, unlisted)
 }

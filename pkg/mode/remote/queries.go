@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
@@ -61,6 +62,16 @@ func (q queries) Freeze(ctx context.Context, caller string, o freeze.Order) (fre
 func (q queries) LatestRollout(ctx context.Context) (id string, err error) {
 	err = rollouts(q).query(ctx, spec.Message{Query: spec.QueryLatest}, &id)
 	return id, err
+}
+
+// Inspect asks the control plane what it finds under its execution roles. policy is the stored admission policy, if the caller can read it.
+func (p *Plane) Inspect(ctx context.Context, q inspection.Query, policy []byte) ([]inspection.Role, error) {
+	return submitQuery[[]inspection.Role](ctx, p, tasks.Doctor, func(s *admission.Submission) {
+		if policy != nil {
+			q.Proof = inspection.Prove(policy, s.RunID)
+		}
+		s.Inspect = &q
+	})
 }
 
 // submitQuery submits a query, waits for its run, and decodes the response.

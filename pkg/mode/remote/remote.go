@@ -176,6 +176,7 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 	s.Detach = sub.Detach
 	s.Watch = sub.Watch
 	s.Hotswap = sub.Hotswap
+	s.Executed = sub.Executed
 	s.Unreviewed = sub.Unreviewed
 	s.Consented = sub.Consented
 

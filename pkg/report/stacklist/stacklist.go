@@ -9,9 +9,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -36,6 +38,8 @@ type Entry struct {
 	Version string `json:"version,omitempty"`
 	// Mark says why the stack may run something else than that deploy: "locked", "incomplete" or "changed since".
 	Mark deployed.Mark `json:"mark,omitempty"`
+	// Drift is what the checks for drift have found in the stack and its nested stacks. It is omitted if none is recorded.
+	Drift *driftrecord.Summary `json:"drift,omitempty"`
 	// Damaged is true if the state file is not valid.
 	Damaged bool `json:"damaged,omitempty"`
 	// Newer is true if a newer release of Slipway wrote the state, and this release can't read it.
@@ -55,6 +59,10 @@ const concurrentReads = 16
 // Describe reads the state, the lock, the history and the record of each stack. It leaves out a stack that has been destroyed since it
 // was listed.
 func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs, stacks []addrs.StateAddress) ([]Entry, error) {
+	drift := parallel.Start(func() (map[addrs.StackRef]*driftrecord.Record, error) {
+		return driftrecord.Store{States: states}.All(ctx)
+	})
+
 	entries := make([]Entry, len(stacks))
 	var group errgroup.Group
 	group.SetLimit(concurrentReads)
@@ -68,6 +76,11 @@ func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs
 		})
 	}
 	err := group.Wait()
+
+	known, _ := drift.Result() // A caller who may read only the state still gets the list.
+	for i, at := range stacks {
+		entries[i].Drift = known[addrs.Outermost(at.StackRef)].Within(at.Name).Summary()
+	}
 	return slices.DeleteFunc(entries, func(e Entry) bool { return e.Stack == "" }), err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 )
 
@@ -44,6 +45,8 @@ type Entry struct {
 	Problem *Problem `json:"problem,omitempty"`
 	// Record says what the stack runs. It lacks the app's first stack, which the caller may not be allowed to see.
 	Record *deployed.Record `json:"record,omitempty"`
+	// Drift is the known drift of the stack and its nested stacks.
+	Drift *driftrecord.Record `json:"drift,omitempty"`
 	// Freezes are the stack's current and coming freezes. Only a control plane's response to a Details query has them.
 	Freezes []freeze.Notice `json:"freezes,omitempty"`
 }
@@ -52,6 +55,18 @@ func (e *Entry) setRecord(record *deployed.Record) {
 	if record != nil {
 		e.Record = new(*record)
 		e.Record.App = addrs.StackRef{}
+	}
+}
+
+// setDrift leaves out the physical IDs unless the caller may read values. record may be nil.
+func (e *Entry) setDrift(record *driftrecord.Record, rights Rights) {
+	e.Drift = record.Within(e.Name)
+	if record == nil || rights.Values {
+		return
+	}
+
+	for i := range e.Drift.Findings {
+		e.Drift.Findings[i].PhysicalID = ""
 	}
 }
 
@@ -86,6 +101,11 @@ func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, c
 		records, err = store.Records(ctx)
 		return err
 	})
+	var drift map[addrs.StackRef]*driftrecord.Record
+	reading.Go(func() (err error) {
+		drift, err = driftrecord.Store{States: r.bucket(), Cache: r.Records.Drift()}.All(ctx)
+		return err
+	})
 	all, err := r.bucket().Inventory(ctx, r.Accounts)
 	unread := reading.Wait()
 	if err != nil {
@@ -102,6 +122,7 @@ func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, c
 	each(len(all), func(i int) {
 		out.Stacks[i] = entryOf(all[i])
 		out.Stacks[i].setRecord(records[store.Key(all[i].StackRef)])
+		out.Stacks[i].setDrift(drift[all[i].StackRef], r.rights(all[i].StackRef))
 		if all[i].Locked {
 			out.Stacks[i].readLock(ctx, r.bucket().Of(all[i].StateAddress))
 		}
@@ -110,6 +131,12 @@ func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, c
 	for i, e := range out.Stacks {
 		out.Stacks[i].Group = groups[e.StackRef]
 	}
+	r.admit(out, named)
+	return out, len(all) == existing, nil
+}
+
+// admit notes which of some stacks the caller may see and approve.
+func (r Reader) admit(out *Listing, named []addrs.StackRef) {
 	for _, ref := range named {
 		rights := r.rights(ref)
 		if rights.Names {
@@ -119,7 +146,6 @@ func (r Reader) list(ctx context.Context, named []addrs.StackRef) (_ *Listing, c
 			out.Approves = append(out.Approves, ref)
 		}
 	}
-	return out, len(all) == existing, nil
 }
 
 // each calls do(i) concurrently for every i from 0 to n-1.

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -93,6 +94,9 @@ func (r Reader) details(ctx context.Context, ref addrs.StackRef) (*Stack, error)
 	s.readWithNestedStacks(ctx, files)
 	if record, err := (deployed.Store{States: r.bucket()}).Record(ctx, files.StackRef); s.note(err) {
 		s.setRecord(record)
+	}
+	if drift, err := (driftrecord.Store{States: r.bucket()}).Of(ctx, files.StackRef); s.note(err) {
+		s.setDrift(drift, rights)
 	}
 	if index, _, err := files.LoadDeployments(ctx); s.note(err) {
 		for _, run := range index.Runs {

@@ -35,6 +35,8 @@ const (
 	// List lists all stacks without reading their state. The response also says which stacks in Query.Stacks the caller may see, even if those
 	// stacks have no state.
 	List Subject = "list"
+	// Admitted is List without Listing.Stacks. It reads nothing.
+	Admitted Subject = "admitted"
 	// Versions returns the records of all stacks that have one, also of those that were pruned.
 	Versions Subject = "versions"
 	// Check reads the state of each stack in Query.Stacks, and returns an Entry for each stack that has a Problem.
@@ -129,6 +131,9 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 	switch {
 	case q.Subject == List:
 		out.List, out.Complete, err = r.list(ctx, q.Stacks)
+	case q.Subject == Admitted:
+		out.List = &Listing{}
+		r.admit(out.List, q.Stacks)
 	case q.Subject == Versions:
 		out.Versions, err = r.versions(ctx)
 	case q.Subject == Groups:

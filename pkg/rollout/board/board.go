@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
 	"github.com/slipway-cdk/slipway/pkg/store/standing"
 )
@@ -23,6 +24,8 @@ type Board struct {
 	Tables []Table `json:"tables"`
 	// Freezes are the current and coming freezes of the stacks on the board, in the order in which they begin.
 	Freezes []Freeze `json:"freezes"`
+	// Requests are the deploys and uploads that wait or have not succeeded, and that belong to no cell. Only AddRuns sets them.
+	Requests []Request `json:"requests,omitempty"`
 }
 
 // ActivitiesOf returns what the board says about a rollout.
@@ -67,6 +70,16 @@ type Cell struct {
 	Activity []Activity `json:"activity"`
 	// Frozen is true if a freeze of one of the stacks is in force.
 	Frozen bool `json:"frozen,omitempty"`
+	// Drifted counts the resources that have drifted, or may still differ.
+	Drifted int `json:"drifted,omitempty"`
+	// Stacks has the cell's stacks.
+	Stacks []CellStack `json:"stacks,omitempty"`
+}
+
+// CellStack is a stack of a cell. Deployed is the end of its last successful deploy, if one is known.
+type CellStack struct {
+	addrs.StackRef
+	Deployed time.Time `json:"deployed,omitzero"`
 }
 
 // Origin is what a line of a cell is about, and where it links to.

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 )
 
 // appsAtOnce limits for how many apps the events are read concurrently.
@@ -42,6 +43,8 @@ type Source struct {
 	Index []eventlog.Entry
 	// Stacks are the stacks that the caller may see, without those of previews.
 	Stacks []deployed.Stack
+	// Drift has the known drift of the stacks.
+	Drift map[addrs.StackRef]*driftrecord.Record
 	// Versions has the version records of those stacks of which no successful deploy is recorded.
 	Versions map[addrs.StackRef]*versions.Record
 	// Open has the specs of the rollouts that have not ended.

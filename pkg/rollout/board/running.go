@@ -104,6 +104,13 @@ func (r *reader) withRecorded(activities []Activity, stacks []deployed.Stack) []
 			activities = append(activities, Activity{Origin: Origin{Run: held}, Standing: standing.Succeeded, Text: holds})
 		}
 
+		if failed := s.Record.RolledBack; len(failed) > 0 && failed[0].Rollout == "" && s.Has() != nil && failed[0].Time.After(s.Has().Time) {
+			rolledBack := Activity{Origin: originOf(&failed[0]), Standing: standing.Failed, Text: "has failed, and was rolled back"}
+			if !slices.ContainsFunc(activities, func(a Activity) bool { return a.Run == rolledBack.Run }) {
+				activities = append(activities, rolledBack)
+			}
+		}
+
 		if s.Record.Partly != nil {
 			partly := Activity{Origin: originOf(s.Record.Partly), Standing: standing.Partial, Text: "is deployed in part"}
 			told := func(a Activity) bool { return a.Rollout == partly.Rollout && (a.Rollout != "" || a.Run == partly.Run) }

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 )
 
 // maxPlaces limits the pairs of account and region that App.Place names.
@@ -77,6 +78,7 @@ func (r *reader) row(a *app, columns []*column) App {
 		}
 		cell.Activity = r.withRecorded(cell.Activity, c.deployed)
 		cell.Frozen = slices.ContainsFunc(r.freezesOf(c), func(f Freeze) bool { return f.Current })
+		r.addStacks(&cell, c)
 
 		row.Cells = append(row.Cells, cell)
 		for _, stack := range c.stacks {
@@ -89,6 +91,14 @@ func (r *reader) row(a *app, columns []*column) App {
 	row.Place = texts.FirstFew(collections.SortUnique(places), maxPlaces)
 	nameOrigins(row)
 	return row
+}
+
+// addStacks gives a cell its deployed stacks and their drift.
+func (r *reader) addStacks(cell *Cell, c *column) {
+	for _, s := range c.deployed {
+		cell.Stacks = append(cell.Stacks, CellStack{StackRef: s.StackRef, Deployed: cmp.Or(s.Has(), &deployed.Source{}).Time})
+		cell.Drifted += len(cmp.Or(r.Drift[s.StackRef], &driftrecord.Record{}).Findings)
+	}
 }
 
 // isHistory reports whether the line of an ended rollout no longer matters to a cell, because of a retry or a later deploy. The line stays

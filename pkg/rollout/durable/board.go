@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -37,6 +38,10 @@ func (e *Engine) Board(ctx context.Context, viewer board.Viewer, cache *deployed
 			return err
 		}
 		src.Versions, err = e.unconfirmedVersions(ctx, src.Stacks)
+		return err
+	})
+	reading.Go(func() (err error) {
+		src.Drift, err = driftrecord.Store{States: e.states(), Cache: cache.Drift()}.All(ctx)
 		return err
 	})
 	if err := reading.Wait(); err != nil {

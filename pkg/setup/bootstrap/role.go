@@ -159,6 +159,11 @@ func firstPolicy(role admission.Role) admission.Policy {
 	return p
 }
 
+// IsFirstRule reports whether a rule is the one of the first policy, and still admits every caller.
+func IsFirstRule(r admission.Rule) bool {
+	return strings.HasPrefix(r.Name, admission.Open().Rules[0].Name) && slices.Contains(r.Principals, "*")
+}
+
 // UnnamedCommands returns the commands that a newly installed admission policy (the file that says who may deploy what) would allow, but
 // that no rule of p allows. A policy that an earlier release installed lacks the commands that were added later, because Slipway never adds
 // permissions to a stored policy by itself.

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -15,10 +16,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/aws/acting"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached/attachedtest"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
@@ -124,7 +130,7 @@ func TestTheAssetStorageOfTheOwnAccountIsChecked(t *testing.T) {
 	}
 }
 
-func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
+func TestOnboardedAccountsAreCheckedThroughTheControlPlane(t *testing.T) {
 	cdk := assetstore.CDKNames("", prodAccount, "eu-west-1")
 	both, own := []string{cdk.Bucket, cdk.Repository}, assetstore.OnboardedNames(prodAccount, "eu-west-1")
 	roles := attachedtest.IAM{Roles: map[string]attachedtest.Role{
@@ -136,18 +142,15 @@ func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
 		storage, regions []string
 		want             []string
 	}{
-		{"the caller may assume the role", "slipway-execution-all", both, nil, []string{"ok can assume it", "ok may do", "ok " + cdk.Repository}},
+		{"the control plane may assume the role", "slipway-execution-all", both, nil, []string{"ok can assume", "ok may do", "ok " + cdk.Repository}},
 		{"the account ran cdk bootstrap", "slipway-execution-all", append([]string{cdkVersion}, both...), nil,
-			[]string{"ok can assume it", "ok may do", "ok " + cdk.Repository, "warning Don't run `cdk gc` in account " + prodAccount}},
+			[]string{"ok can assume", "ok may do", "ok " + cdk.Repository, "warning Don't run `cdk gc` in account " + prodAccount}},
 		{"it has Slipway's own storage too", "slipway-execution-all", append([]string{cdkVersion, own.Bucket, own.Repository}, both...), nil,
-			[]string{"ok can assume it", "ok may do", "ok " + own.Repository}},
-		{"a region of the rule has no storage", "slipway-execution-all", both, []string{"eu-west-1", "us-*", "eu-north-1"},
-			[]string{"ok can assume it", "ok may do", "warning --region eu-north-1` with credentials of account " + prodAccount, "ok " + cdk.Bucket}},
-		{"the role can't push images", "slipway-execution-no-images", both, nil, []string{"ok can assume it", "ok may do", "warning ecr:PutImage", "ok " + cdk.Bucket}},
-		{"only the control plane may assume the role", "slipway-execution-closed", both, nil,
-			[]string{"unknown `slipway onboard --dry-run --role-name slipway-execution-closed`", "unknown can't be checked without access"}},
-		{"a missing bucket is seen from outside", "slipway-execution-closed", nil, nil, []string{"unknown can't assume it", "warning missing bucket " + cdk.Bucket}},
-		{"the control plane may not assume the role", "deploy", both, nil, []string{"failed ExecutionRoleNames", "unknown can't be checked"}},
+			[]string{"ok can assume", "ok may do", "ok " + own.Repository}},
+		{"a region of the rule has no storage", "slipway-execution-all", both, []string{"eu-north-1", "eu-west-1"},
+			[]string{"ok can assume", "ok may do", "warning --region eu-north-1` with credentials of account " + prodAccount, "ok " + cdk.Bucket}},
+		{"the role can't push images", "slipway-execution-no-images", both, nil, []string{"ok can assume", "ok may do", "warning ecr:PutImage", "ok " + cdk.Bucket}},
+		{"the role does not trust the control plane", "slipway-execution-closed", both, nil, []string{"failed its trust policy"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			objects := &memory.Objects{}
@@ -160,26 +163,18 @@ func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			savePlanner(t, objects)
 			x := fakeAccounts{iam: roles, storage: c.storage}.newCheckRun(t)
+			x.inspect = func(ctx context.Context, _ inspection.Query, _ []byte) ([]inspection.Role, error) {
+				regions := append(slices.Clone(c.regions), "eu-west-1")
+				stack := addrs.StackRef{Account: prodAccount, Region: regions[0], Name: "doctor"}
+				ctx = acting.With(ctx, acting.Acting{Role: acting.Role{ARN: "arn:aws:iam::" + prodAccount + ":role/" + c.role}, RunID: "run", Stack: stack})
+				plane := &accounts.Accounts{Base: x.Config, Own: planeAccount, Clock: withoutPauses{}}
+				return []inspection.Role{plane.Inspect(ctx, inspection.Request{Regions: slices.Compact(regions), OwnStorage: true})}, nil
+			}
+
 			x.executionRoles(t.Context(), objects)
 			wantChecks(t, x.checks, c.want...)
 		})
-	}
-}
-
-// savePlanner saves the state of a control plane's stack, with only the IAM role of the planner Lambda function. That role may assume roles
-// named slipway-execution-*, which is the default of ExecutionRoleNames.
-func savePlanner(t *testing.T, objects objectstore.Store) {
-	t.Helper()
-	statement := map[string]any{"Effect": "Allow", "Action": "sts:AssumeRole", "Resource": "arn:aws:iam::*:role/slipway-execution-*"}
-	rec := &state.Record{StackName: "SlipwayControlPlane", Region: "eu-west-1", Outputs: map[string]any{}, Resources: map[string]*state.Resource{
-		"PlannerRole": {PhysicalID: "planner", ResourceType: "AWS::IAM::Role", Properties: map[string]any{
-			"Policies": []any{map[string]any{"PolicyDocument": map[string]any{"Version": "2012-10-17", "Statement": []any{statement}}}},
-		}},
-	}}
-	if _, err := (&state.Store{Objects: objects}).Save(t.Context(), rec, ""); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -210,7 +205,18 @@ func TestAStackCountsForTheRoleAndTheRegionsOfItsOwnAccount(t *testing.T) {
 	if a, b := resourcesUnder(policy, stacks, own), resourcesUnder(policy, stacks, other); len(a) != 1 || len(b) != 0 {
 		t.Errorf("the own role has %v, and the other account's has %v", a, b)
 	}
-	if got := (&checkRun{account: planeAccount}).otherAccountsOf(policy, stacks); len(got) != 1 || !slices.Equal(got[0].regions, []string{"eu-north-1"}) {
-		t.Errorf("the other accounts are %+v", got)
+
+	x := &checkRun{account: planeAccount}
+	x.inspect = func(_ context.Context, q inspection.Query, _ []byte) ([]inspection.Role, error) {
+		if !slices.Equal(q.Regions[prodAccount], []string{"eu-north-1"}) {
+			t.Errorf("the regions to check are %v", q.Regions)
+		}
+		return nil, nil
 	}
+	x.inspectRoles(t.Context(), nil, stacks, nil)
 }
+
+// withoutPauses is a clock that skips the pauses between the attempts to assume a role.
+type withoutPauses struct{ clock.Real }
+
+func (withoutPauses) Sleep(context.Context, time.Duration) error { return nil }

@@ -3,20 +3,16 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
-	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts"
-	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
@@ -37,7 +33,7 @@ const assetStorage = "asset storage"
 // Slipway's. The objects parameter is the state bucket, or nil if there is none.
 func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 	region := x.Config.Region
-	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
+	clients := &accounts.Accounts{Base: x.Config, Own: x.account}
 	var own assetstore.Storage
 	if objects != nil {
 		var err error
@@ -50,26 +46,23 @@ func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
 		}
 	}
 	if own != (assetstore.Storage{}) {
-		x.storage(ctx, assetStorage, checker, own.Targets(x.account, region), true)
+		x.judgeTargets(assetStorage, clients.InspectTargets(ctx, own.Targets(x.account, region)), true)
 		if !x.cdkStorageOnly {
 			return
 		}
 	}
-	x.storage(ctx, assetStorage, checker, assetstore.CDKNames(x.Qualifier, x.account, region).Targets(x.account, region), !x.cdkStorageOnly)
-	x.sharedStorage(ctx, assetStorage, x.Config, x.account, region)
+	x.judgeStorage(assetStorage, x.account, clients.InspectStorage(ctx, x.account, region, inspection.Request{Qualifier: x.Qualifier}), !x.cdkStorageOnly)
 }
 
-// sharedStorage warns if Slipway publishes to the asset storage of a CDK bootstrap stack. `cdk gc` would delete Slipway's assets there,
-// because no CloudFormation stack uses them. cfg must have credentials for the account.
-//
-// The storage's names don't prove that there is a bootstrap stack, because `slipway onboard` can create storage with the same names. So the
-// check looks for the bootstrap stack's SSM version parameter.
-func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
-	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
-	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})
-	if awscall.Code(err) == "ParameterNotFound" {
+// judgeStorage checks that asset storage exists. It warns if that belongs to a CDK bootstrap stack. `cdk gc` would delete Slipway's assets
+// there, because no CloudFormation stack uses them.
+func (x *checkRun) judgeStorage(name, account string, found inspection.Storage, redirected bool) {
+	x.judgeTargets(name, found.Targets, redirected)
+	if !found.Bootstrapped && found.Unread == "" {
 		return
 	}
+
+	region := found.Region
 	var commands []diag.Text
 	if account != x.account {
 		commands = append(commands, diag.Say(diag.Slipway("onboard").Flags("--assets-only").Option("--region", region), " with credentials of that account"))
@@ -83,8 +76,8 @@ func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Confi
 	next := diag.Say("Don't run `cdk gc` in account ", account, " in ", region, ". Or run ", diag.Join(" and ", commands...), ", and deploy each stack again.")
 
 	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
-	if err != nil {
-		x.addCheck(name, finding.Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
+	if found.Unread != "" {
+		x.addCheck(name, finding.Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; "+found.Unread, next)
 		return
 	}
 	x.addCheck(name, finding.Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
@@ -125,20 +118,19 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 	}
 }
 
-// storage reports which asset buckets and repositories exist. Missing storage is only a warning, because stacks without assets don't need
-// it.
-func (x *checkRun) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
+// judgeTargets reports which asset buckets and repositories exist. Missing storage is only a warning, because stacks without assets don't
+// need it.
+func (x *checkRun) judgeTargets(name string, targets []inspection.Target, redirected bool) {
 	var exist, missing []string
 	var next diag.Text
 	for _, t := range targets {
-		var absent *asset.MissingTargetError
-		switch err := checker.CheckTarget(ctx, t); {
-		case err == nil:
-			exist = append(exist, t.String())
-		case errors.As(err, &absent):
-			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
+		switch {
+		case t.Missing:
+			missing, next = append(missing, t.String()), assetstore.HowToCreate(t.Target, redirected)
+		case t.Unread != "":
+			x.addCheck(name, finding.Unknown, t.String()+" could not be checked: "+t.Unread, "")
 		default:
-			x.addCheck(name, finding.Unknown, t.String()+" could not be checked: "+err.Error(), "")
+			exist = append(exist, t.String())
 		}
 	}
 	if len(exist) > 0 {

@@ -10,6 +10,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/grants"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
@@ -39,8 +40,9 @@ func (x *checkRun) examineAsCaller(ctx context.Context, d descriptor.Descriptor)
 	x.controlPlane(d, nil)
 	x.permissions(ctx, statebucket.Found{}, false, d, true)
 	x.runLog(ctx, d)
-	x.addCheck("installation", finding.Unknown, "a caller can't check the admission policy, the asset storage, the execution roles and the control plane's resources",
-		askAdministrator)
+	x.cdkStorageOnly = d.AssetStorage != descriptor.OwnStorage
+	x.inspectRoles(ctx, nil, nil, func(string) []grants.Resource { return nil })
+	x.addCheck("installation", finding.Unknown, "a caller can't check the admission policy and the control plane's resources", askAdministrator)
 }
 
 // runLog checks that a caller can follow runs. Unlike the simulation of its permissions, that needs nothing beyond the caller policy.

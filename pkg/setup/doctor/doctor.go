@@ -19,6 +19,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	cfnclient "github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
@@ -59,6 +60,8 @@ type checkRun struct {
 	planeBucket string
 	// byOtherTool is true if the control plane's stack has no state, because SAM or the CDK CLI has installed it.
 	byOtherTool bool
+	// inspect asks the control plane about its execution roles.
+	inspect func(context.Context, inspection.Query, []byte) ([]inspection.Role, error)
 }
 
 func (x *checkRun) addCheck(name string, v finding.Verdict, detail string, next ...any) {
@@ -90,6 +93,7 @@ func Examine(ctx context.Context, p Patient) []finding.Check {
 		return x.checks
 	}
 	plane, planeErr := descriptor.Read(ctx, ssm.NewFromConfig(x.Config), x.Plane)
+	x.inspect = x.inspectThrough(plane)
 	if planeErr == nil && x.isCaller(ctx, plane) {
 		x.examineAsCaller(ctx, plane)
 		return x.checks

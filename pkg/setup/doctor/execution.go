@@ -35,7 +35,11 @@ const executionRole = "execution role"
 // executionRoles checks that each role in the admission policy has the permissions needed for the resources of its stacks. If a role is in
 // another account than the caller's, executionRoles also checks that account.
 func (x *checkRun) executionRoles(ctx context.Context, objects objectstore.Store) {
-	policy, err := admission.ReadPolicy(ctx, objects)
+	var policy admission.Policy
+	stored, err := objects.Get(ctx, layout.PolicyKey)
+	if err == nil {
+		policy, err = admission.ParsePolicy(stored.Body)
+	}
 	if err != nil {
 		x.addCheck(executionRole, finding.Unknown, "the execution roles and onboarded accounts could not be checked: "+err.Error(), "")
 		return
@@ -50,7 +54,9 @@ func (x *checkRun) executionRoles(ctx context.Context, objects objectstore.Store
 			x.executionRole(ctx, role, resourcesUnder(policy, stacks, role))
 		}
 	})
-	x.otherAccounts(ctx, policy, stacks, x.plannerPolicies(ctx, states))
+	if len(policy.RolesFor("", "")) > 0 {
+		x.inspectRoles(ctx, stored.Body, stacks, func(role string) []grants.Resource { return resourcesUnder(policy, stacks, role) })
+	}
 }
 
 // resourcesUnder returns the resources of every stack that may be deployed under the given IAM role. The admission policy (the file that
@@ -81,18 +87,6 @@ func (x *checkRun) executionRole(ctx context.Context, role string, deployed []gr
 	x.checkGrants(role, found.Grants, grants.Session{Role: role, Account: x.account, Region: x.Config.Region}, deployed)
 	x.policyWriter(role, found.Grants)
 	x.unboundedIAM(role, found.Grants)
-}
-
-// checkRoleInItsAccount checks a role in another account. cfg has the credentials of that role, which might lack permission to read its own
-// policies.
-func (x *checkRun) checkRoleInItsAccount(ctx context.Context, name string, cfg aws.Config, role, region string, deployed []grants.Resource) {
-	found, err := attached.ReadRole(ctx, iam.NewFromConfig(cfg), path.Base(role))
-	if err = errors.Join(err, found.Unread); err != nil {
-		x.addCheck(name, finding.Unknown, "the policies of "+role+" could not be checked: "+err.Error(), otherAccountAdvice(role))
-		return
-	}
-	x.checkGrants(role, found.Grants, grants.Session{Role: role, Account: accountOf(role), Region: region}, deployed)
-	x.publishing(name, role, found.Grants, region)
 }
 
 // Proposal describes an execution role that `slipway onboard` is about to create or update.

@@ -21,6 +21,9 @@ import (
 
 const admissionPolicy = "admission policy"
 
+// SelfTestRule is the name of the rule that the admission policy has during a self-test.
+const SelfTestRule = "doctor --self-test"
+
 // policy checks the admission policy (the file that says who may deploy which stacks) in the control plane's state bucket.
 func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d descriptor.Descriptor) {
 	stored, err := objects.Get(ctx, layout.PolicyKey)
@@ -34,7 +37,12 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 		x.addCheck(admissionPolicy, finding.Unknown, layout.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
 		return
 	default:
-		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account})
+		var policy admission.Policy
+		policy, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account})
+		if slices.ContainsFunc(policy.Rules, func(r admission.Rule) bool { return r.Name == SelfTestRule }) {
+			x.addCheck(admissionPolicy, finding.Warning, "it has the rule of a self-test that is running or was killed",
+				"The next ", diag.Slipway("doctor").Flags("--self-test"), " removes it.")
+		}
 		found = append(found, policyfile.IAM(x.Config, d.Account).Outdated(ctx, stored.Body)...)
 	}
 	if len(found) == 0 {

@@ -51,6 +51,8 @@ type Request struct {
 	OwnStorage bool
 	// AssetsOnly restricts the request to the asset storage. The execution role is not touched.
 	AssetsOnly bool
+	// RoleOnly restricts it to the execution role.
+	RoleOnly bool
 	// ReadOnly has the changes to the read-only role. ReadOnlyOnly restricts the request to that role.
 	ReadOnly     ReadOnly
 	ReadOnlyOnly bool
@@ -212,6 +214,9 @@ func NewPlan(ctx context.Context, cfg aws.Config, clk clock.Clock, r Request) (*
 	p := &Plan{}
 	if r.ReadOnlyOnly {
 		return p, p.addReadOnlyRole(ctx, cfg, clk, r)
+	}
+	if r.RoleOnly {
+		return p, p.addRole(ctx, cfg, clk, r)
 	}
 	if !r.AssetsOnly {
 		if err := p.addRole(ctx, cfg, clk, r); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
@@ -20,6 +21,15 @@ import (
 type Cache struct {
 	records  objectstore.ByETag[string, *Record]
 	accounts stackstate.AccountCache
+	drift    driftrecord.Cache
+}
+
+// Drift returns the cache for the records of drift, which the same views read. c may be nil.
+func (c *Cache) Drift() *driftrecord.Cache {
+	if c == nil {
+		return nil
+	}
+	return &c.drift
 }
 
 // List describes every outermost stack that has state or a lock, ordered by account, region and name. The caller must not change the records.

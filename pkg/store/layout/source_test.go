@@ -31,6 +31,8 @@ var lookalikes = map[string][]string{
 	"cli/internal/planebuild/build.go":        {"manifest.json"}, // This file belongs to a cloud assembly.
 	"cli/internal/cdkcli/options.go":          {"plan.json"},     // This is an example of a saved plan.
 	"cli/internal/selftest/app.go":            {"manifest.json"},
+	"pkg/setup/teams/callers.go":              {"manifest.json"},
+	"pkg/setup/teams/accounts.go":             {"/cdkd/"}, // This string is part of log group names.
 	"pkg/setup/planepack/assembly.go":         {"manifest.json"},
 	"pkg/app/assembly/manifest.go":            {"manifest.json"},
 	"pkg/setup/bootstrap/assembly.go":         {"manifest.json"},

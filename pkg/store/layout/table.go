@@ -174,6 +174,14 @@ var (
 		Immutable: true, Retention: WhileNeeded, Keeps: KeepsRuns | KeepsAssets,
 		Contents: "what a revert needs of [one version](#versions) of a stack",
 	})
+	_ = add(Entry{
+		Pattern: "slipway/drift/",
+		Access:  Access{Rollout: Read},
+	})
+	Drift = add(Entry{
+		Pattern: "slipway/drift/{prefix...}/{account}/{region}/{stack}.json", Order: Listed, Retention: WhileNeeded,
+		Contents: "the [known drift](#the-record-of-drift) of a stack and its nested stacks",
+	})
 	Claims = add(Entry{
 		Pattern:  "slipway/claims/{prefix...}/{account}.json",
 		Contents: "the [claims](#claims) of an account's runs on exports and slots",

@@ -27,6 +27,8 @@ type Audit struct {
 	Rollout string `json:"rollout,omitempty"`
 	// Revert is set if the run returns the stacks to an earlier version. Only the control plane sets it.
 	Revert *Revert `json:"revert,omitempty"`
+	// For is set for a plan whose requester goes on to run this command, unless the plan fails.
+	For Command `json:"for,omitempty"`
 	// Stacks are the requested stacks.
 	Stacks []AuditedStack `json:"stacks,omitempty"`
 	// Options are the names of the options that were set.

@@ -119,15 +119,15 @@ export function useRefreshable(path) {
  * @template T
  * @param {string} path
  * @param {unknown} occasion sends nothing while it is undefined
- * @returns {Known<T> & { loading: boolean, answered?: unknown }} `answered` is the occasion of the value
+ * @returns {Known<T> & { loading: boolean }}
  */
 export function useQuery(path, occasion) {
-  const [known, setKnown] = useState(/** @type {Known<T> & { occasion?: unknown, answered?: unknown }} */ ({}));
+  const [known, setKnown] = useState(/** @type {Known<T> & { occasion?: unknown }} */ ({}));
   useEffect(() => {
     if (occasion === undefined) return;
     let ended = false;
     ask(path).then(
-      (value) => ended || setKnown({ value, heard: Date.now(), occasion, answered: occasion }),
+      (value) => ended || setKnown({ value, heard: Date.now(), occasion }),
       (error) => ended || setKnown((last) => ({ ...last, problem: messageOf(error), occasion })),
     );
     return () => {

@@ -10,6 +10,10 @@ import { href, place, searched } from "./place.js";
 const namesShown = 6;
 /** A table with more environments than this scrolls sideways. */
 const environmentsThatFit = 4;
+/** Each read of a control plane's board starts an execution, so the next one waits for this many milliseconds. */
+const pauseOfControlPlane = 3000;
+/** The board is read at least this often, because no run tells of a freeze in the admission policy. */
+const maxAge = 5 * 60_000;
 
 /** @param {string} time @param {number} now */
 function ago(time, now) {
@@ -48,12 +52,13 @@ function activityLine(a) {
 }
 
 /** @param {Cell} cell @param {string} environment @param {number} now */
-function cellOf({ running, activity, frozen }, environment, now) {
+function cellOf({ running, activity, frozen, drifted }, environment, now) {
   const label = frozen && html` <span class="label">frozen</span>`;
+  const drift = drifted && html`<p><span><a class="plain" href=${href({ status: "drifted" })}>${badge("drifted", `${drifted} with drift`)}</a></span></p>`;
   const lines = running.map((r, i) => runningLine(r, running.length > 1, now, i === 0 && label));
   return html`<td data-environment=${environment}><div>
     ${lines.length ? lines : html`<p><span><small>not deployed</small>${label}</span></p>`}
-    ${activity.map(activityLine)}</div></td>`;
+    ${activity.map(activityLine)}${drift}</div></td>`;
 }
 
 /** A name may stand for a stack in each environment, so it links to a search of the stacks. @param {string[]} stacks */
@@ -88,19 +93,27 @@ function textsOf({ stacks, place: where, cells }) {
   return [...stacks, where, ...inCells];
 }
 
-/** @param {Data} board */
-function content({ tables, freezes, now }) {
+/** The deploys and uploads that belong to no cell. @param {Data["requests"]} requests */
+function requestList(requests = []) {
+  const items = requests.map(
+    (r) => html`<li class="notice ${tone(r.standing)}">${badge(r.standing)} <a href=${href({ run: r.run })}>${r.about}</a> ${r.text}.${nextStep(r)}</li>`,
+  );
+  return items.length > 0 && html`<ol class="group" aria-label="Other deploys and uploads">${items}</ol>`;
+}
+
+/** @param {Data} board @param {number} now */
+function content({ tables, freezes, requests }, now) {
   const matches = searched();
   const found = tables
     .map(({ environments, apps }) => ({ environments, apps: apps.filter((app) => matches(...environments, ...textsOf(app))) }))
     .filter(({ apps }) => apps.length > 0);
   const empty = about.value?.hasRules ? "No stack that you may see is deployed." : "No app is deployed yet.";
-  return html`${freezeList(freezes)}
+  return html`${freezeList(freezes)}${requestList(requests)}
     ${found.length ? found.map((table) => tableOf(table, now)) : html`<p class="card empty">${tables.length ? "No app matches." : empty}</p>`}`;
 }
 
 /**
- * Reads the board, and again when it is out of date. In a control plane each read starts an execution, so there the user has to ask.
+ * Reads the board, and again when it is out of date.
  * @param {{ progress?: string }} props `progress` changes when a rollout or a deploy does, and is undefined until they have been read
  */
 export function Board({ progress }) {
@@ -108,17 +121,21 @@ export function Board({ progress }) {
   const [request, setRequest] = useState(/** @type {{ progress?: string } | undefined} */ (undefined));
   const refresh = () => setRequest({ progress });
   /** @type {ReturnType<typeof useQuery<Data>>} */
-  const { value, problem, heard, loading, answered } = useQuery("board", request);
-  const outdated = /** @type {typeof request} */ (answered)?.progress !== progress;
-  const due = progress !== request?.progress && !loading && (!request || !about.value?.hasRules);
-  useEffect(() => (due ? refresh() : undefined), [due, progress]);
+  const { value, problem, heard, loading } = useQuery("board", request);
+  const age = heard ? Date.now() - heard : 0;
+  const due = !loading && (progress !== request?.progress || (age > maxAge && !problem && !document.hidden));
+  useEffect(() => {
+    if (!due) return undefined;
+    const timer = setTimeout(refresh, request && about.value?.hasRules ? pauseOfControlPlane - age : 0);
+    return () => clearTimeout(timer);
+  }, [due, progress]);
 
   // The list of rollouts is polled, and each poll renders this component.
-  const shown = useMemo(() => value && content(value), [value, place.value.q]);
-  const read = heard && `Read at ${clock(heard)}.`;
+  const minutes = Math.floor(age / 60_000);
+  const shown = useMemo(() => value && content(value, value.now + age), [value, place.value.q, minutes]);
   return html`<section class="group" aria-label="Board">
     <div class="title"><h2>Apps</h2>
-      <small aria-live="polite">${read}${read && outdated && !due && !loading && html` <b class="toned warn">A rollout or a deploy has gone on since.</b>`}</small>
+      <small>${heard && `Read at ${clock(heard)}.`}</small>
       <${RefreshButton} known=${{ refresh, refreshing: loading }} /></div>
     ${problem && !loading && html`<p class="notice warn" role="alert">${withCode(problem)}</p>`}
     ${shown ?? ((loading || !request) && html`<p class="card empty">Reading…</p>`)}

@@ -76,7 +76,7 @@ export const stackHref = ({ account, region, name }, tab) => href({ stack: name,
 export const stackLink = (stack) => html`<a class="name" title=${stack.name} href=${stackHref(stack)}>${stackTitle(stack.name)}</a>`;
 
 /** @param {Drift} d */
-export const driftBadge = (d) => badge(d.status, d.count ? `${d.count} drifted` : d.status);
+export const driftBadge = (d) => badge(d.status, d.count ? `${d.count} ${d.status}` : d.status);
 
 /** @param {Lock} [lock] */
 export function lockHolder(lock) {

@@ -39,6 +39,7 @@ const tones = {
   unreadable: "bad",
   "in sync": "good",
   drifted: "warn",
+  "may still differ": "warn",
   modified: "warn",
   deleted: "bad",
   unknown: "warn",

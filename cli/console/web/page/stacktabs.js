@@ -100,7 +100,7 @@ export function Drift({ page: { row, drifted = [], driftNotes }, stack }) {
   const flags = (about.value?.flags ?? []).filter((flag) => !flag.startsWith("--account="));
   const words = [`${stack.account}/${stack.region}/${stack.name.replace(/~.*/, "")}`, ...flags];
   const command = html`<kbd>slipway drift ${words.map(quoted).join(" ")}</kbd>`;
-  if (!drift) return html`<p class="empty">No recent run has checked this stack for drift. To check it, run ${command}</p>`;
+  if (!drift) return html`<p class="empty">No check of this stack for drift is recorded. To check it, run ${command}</p>`;
   const matches = searched();
   const list = drifted
     .filter((d) => matches(d.name, d.logicalId, d.type, d.status, d.stack, ...(d.properties ?? []).flatMap((p) => [p.path, p.old, p.new])))

@@ -64,6 +64,7 @@ export function Resources({ page: { details, links, drifted, row }, stack }) {
   /** @param {Resource} r */
   function statusOf(r) {
     if (row.last?.failure?.logicalId === r.logicalId) return "failed";
+    if (drifted?.some((d) => `${d.stack}~`.startsWith(`${stack.name}~${r.logicalId}~`))) return "drifted";
     return drift.get(r.logicalId) ?? (r.unfinished ? "unfinished" : "deployed");
   }
   /** @param {Construct} node @param {boolean} open */

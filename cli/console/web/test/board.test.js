@@ -151,8 +151,6 @@ test("odd names stay text, and several versions, other environments and many sta
   });
 });
 
-const outdated = "A rollout or a deploy has gone on since.";
-
 /** @param {import("node:test").TestContext} t */
 async function controlPlane(t) {
   const own = await standin("--team", "web-");
@@ -161,46 +159,47 @@ async function controlPlane(t) {
   return own;
 }
 
-test("a control plane's board is read only when the user asks, and says that it is out of date", async (t) => {
+test("a control plane's board follows by itself, with one query for each change", async (t) => {
   const own = await controlPlane(t);
   await visit(browser, `${await own.tell({})}&list=rollouts`, async (page) => {
     await row(page, "waits for an approval").waitFor();
     let queries = 0;
     page.on("request", (r) => r.url().endsWith("/board") && queries++);
-    await own.tell({ ...ended("1", "FAILED"), board: boardOf([heldUp(web, refused)]) });
-    await page.getByText(outdated).waitFor();
+    for (let polls = 0; polls < 3; polls++) await page.waitForResponse("**/board/progress");
     assert.equal(queries, 0);
+
+    await own.tell({ ...ended("1", "FAILED"), board: boardOf([heldUp(web, refused)]) });
+    await row(page, "refused by a freeze").waitFor();
+    assert.equal(queries, 1);
 
     await page.route("**/board", (route) => route.fulfill({ status: 502, json: { problem: "it is throttled" } }), { times: 1 });
     await page.getByRole("button", { name: "Refresh" }).press("Enter");
     await page.getByRole("alert").getByText("it is throttled").waitFor();
-    await row(page, "waits for an approval").waitFor();
-    await page.getByText(outdated).waitFor();
-
-    await page.getByRole("button", { name: "Refresh" }).press("Enter");
     await row(page, "refused by a freeze").waitFor();
-    await page.getByText(outdated).waitFor({ state: "detached" });
-    assert.equal(queries, 2);
 
     const fleet = new Fleet();
-    fleet.deployed(ref("web-shop"), 0);
+    const failure = { code: "not_admitted", summary: "the control plane does not allow this" };
+    const { root } = fleet.run(ref("web-shop"), 0, { result: "FAILED", failure }, null);
+    for (const header of fleet.headers) header.audit = { principal: "inbox/web" };
     await own.tell(fleet);
-    await page.getByText(outdated).waitFor();
+    const upload = page.getByLabel("Other deploys and uploads").getByRole("link", { name: "inbox/web" });
+    assert.match((await upload.getAttribute("href")) ?? "", new RegExp(root));
+    await examine(page, "board-refused-upload");
   });
 });
 
-test("a board is out of date if a rollout has ended while it loaded", async (t) => {
+test("a board is read again if a rollout has ended while it loaded", async (t) => {
   const own = await controlPlane(t);
   await visit(browser, await own.tell({}), async (page) => {
     await page.route("**/board", async (route) => {
       const response = await route.fetch();
-      await own.tell(ended("1", "FAILED"));
+      await own.tell({ ...ended("1", "FAILED"), board: boardOf([heldUp(web, refused)]) });
       await page.locator(".list .badge", { hasText: "failed" }).waitFor();
       await route.fulfill({ response });
     });
     await page.getByRole("link", { name: "Rollouts" }).click();
     await row(page, "waits for an approval").waitFor();
-    await page.getByText(outdated).waitFor();
+    await row(page, "refused by a freeze").waitFor();
   });
 });
 

@@ -83,22 +83,16 @@ export class Fleet {
     return ids;
   }
 
-  /** Adds a drift check, and returns the ID of its deployment. @param {Ref} stack @param {number} minutesAgo @param {string[]} drifted logical IDs */
+  /** Adds a drift check. @param {Ref} stack @param {number} minutesAgo @param {string[]} drifted logical IDs, after the name of their nested stack */
   checked(stack, minutesAgo, ...drifted) {
-    const { root, runId } = this.run(stack, minutesAgo, { command: "drift" });
-    /** @param {string} subject @param {string} type */
-    const event = (subject, type) => ({ v: 1, id: `00001.${subject}.${type}.000`, runId, type, time: new Date() });
-    this.events.push(
-      event("stack", "DRIFT_CHECKED"),
-      ...drifted.map((id) => ({
-        ...event(id, "RESOURCE_DRIFTED"),
-        logicalId: id,
-        resourceType: "AWS::SQS::Queue",
-        action: "modified",
-        message: "DelaySeconds",
-      })),
-    );
-    return root;
+    const { root: run } = this.run(stack, minutesAgo, { command: "drift" });
+    const time = new Date(Date.now() - minutesAgo * 60_000);
+    const findings = drifted.map((path) => {
+      const [logicalId, ...nested] = path.split("/").reverse();
+      return { stack: [stack.name, ...nested].join("~"), logicalId, type: "AWS::SQS::Queue", properties: ["DelaySeconds"], run, time };
+    });
+    const key = `slipway/drift/cdkd/${stack.account}/${stack.region}/${stack.name}.json`;
+    this.objects[key] = JSON.stringify({ version: 1, run, time, findings });
   }
 }
 

@@ -161,7 +161,9 @@ test("the drift of a stack follows the checks of deploys, and what later runs wr
     assert.match(await panel.innerText(), /DelaySeconds.*VisibilityTimeout/s);
     deploy(version(3, 10));
     await page.getByText("Its changes were rolled back").waitFor({ state: "detached" });
-    assert.match(await panel.innerText(), /DelaySeconds.*VisibilityTimeout\s+10\s+20/s);
+    await panel.getByText("1 may still differ").waitFor();
+    assert.match(await panel.innerText(), /DelaySeconds.*VisibilityTimeout/s);
+    await screenshot(page, "may-still-differ");
 
     slipway("drift Shop", 1);
     await page.reload();
@@ -173,8 +175,7 @@ test("the drift of a stack follows the checks of deploys, and what later runs wr
     await page.goBack();
 
     deploy(version(3, 10), "--on-drift revert");
-    await panel.getByText("outdated").waitFor();
-    assert.doesNotMatch(await panel.innerText(), /VisibilityTimeout|in sync/);
+    await panel.getByText("1 may still differ").waitFor();
 
     await page.getByRole("tab", { name: "History" }).click();
     assert.match(await diffOf(page, 0), /update Jobs.*VisibilityTimeout/);
@@ -194,7 +195,7 @@ test("the drift of a stack follows the checks of deploys, and what later runs wr
 
     slipway("destroy Shop --yes");
     deploy(version(1, 10));
-    await panel.getByText("No recent run has checked this stack").waitFor();
+    await panel.getByText("No check of this stack for drift is recorded").waitFor();
   });
 });
 

@@ -152,14 +152,12 @@ test("the drift of a nested stack counts for its parent, and the tree leads to t
   const resources = { Inner: { physicalId: "inner", resourceType: "AWS::CloudFormation::Stack", properties: {}, constructPath } };
   fleet.deployed(ref("Prod-Web"), 9, { resources });
   fleet.deployed(ref("Prod-Web~Inner"), 9);
-  const root = fleet.checked(ref("Prod-Web"), 1);
-  fleet.checked(ref("Prod-Web~Inner"), 1, "Jobs");
-  fleet.headers.splice(-2, 2, { ...fleet.headers.at(-1), root, parent: root });
+  fleet.checked(ref("Prod-Web"), 1, "Inner/Jobs");
   await visit(browser, await plane.tell(fleet), async (page) => {
     await row(page, "Prod-Web").getByRole("link", { name: "1 drifted" }).click();
     await page.getByRole("tabpanel").getByText("in Prod-Web › Inner").waitFor();
     await page.getByRole("tab", { name: "Resources" }).click();
-    await page.getByRole("link", { name: "Open the nested stack" }).waitFor();
+    await page.getByRole("row", { name: /Inner.*drifted.*Open the nested stack/ }).waitFor();
     assert.deepEqual(await page.locator(".tree tbody th").allInnerTexts(), ["Site", "Inner"]);
     await page.getByRole("link", { name: "Open the nested stack" }).click();
     await page.getByRole("row", { name: "Jobs SQS::Queue modified" }).waitFor();

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan/drift"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -58,6 +59,8 @@ type driftCheck struct {
 	attachments observer.Attachments
 	// ignoredTags has the patterns that apply to each stack.
 	ignoredTags map[addrs.StackRef][]string
+	// readings has what the turn has read, and resolved has the resources whose drift it has then accepted or reverted.
+	readings, resolved []driftrecord.Reading
 }
 
 // Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package pkg/plan/drift decides what counts as
@@ -82,6 +85,7 @@ func Drift(ctx context.Context, s *task.Session) error {
 	if err != nil {
 		return err
 	}
+	c.record(ctx, c.readings)
 	if done {
 		err = c.revertAll(ctx)
 	} else {
@@ -89,7 +93,28 @@ func Drift(ctx context.Context, s *task.Session) error {
 	}
 	concealed := c.conceal(ctx)
 	s.Report = c.driftProgress.Report
-	return cmp.Or(err, concealed)
+	if err := cmp.Or(err, concealed); err != nil || len(c.resolved) == 0 {
+		return err
+	}
+
+	if err := c.Checkpoint(ctx); err != nil { // An accepted value is drift until it is saved.
+		return err
+	}
+	c.record(ctx, c.resolved)
+	return nil
+}
+
+// record adds readings to the known drift of their stacks.
+func (c *driftCheck) record(ctx context.Context, readings []driftrecord.Reading) {
+	err := driftrecord.Store{States: c.Planner.States}.Checked(ctx, c.Request.RunID, c.Clock.Now(), readings)
+	c.Note(driftrecord.NotUpdated(err)...)
+}
+
+// resolve notes that a resource no longer differs from its baseline.
+func (c *driftCheck) resolve(st *task.Stack, logicalID string) {
+	c.resolved = append(c.resolved, driftrecord.Reading{
+		Stack: st.StackRef, Entries: st.Working.Record.Resources, Compared: map[string][]string{logicalID: nil},
+	})
 }
 
 // conceal prepares the progress for a save. It masks the report, and encrypts the live text that the caller or a revert still needs.
@@ -206,11 +231,13 @@ func (c *driftCheck) addBatch(b *batch) {
 	if b.busy {
 		c.Partial(c.diagnostic(st, "stack_busy", "", "another run has locked stack "+st.Name+", so its drift can't be checked", "",
 			"Run the command again when that has ended."))
-	}
-	for i, seen := range b.seen {
-		if b.busy {
-			seen = seen.Unchecked(observer.Locked)
+		for i, seen := range b.seen {
+			b.seen[i] = seen.Unchecked(observer.Locked)
 		}
+	}
+
+	c.readings = append(c.readings, observer.ReadingOf(st.StackRef, st.Working.Record, b.seen))
+	for i, seen := range b.seen {
 		c.addResult(st, at.Index, seen)
 		at.After = b.ids[i]
 	}
@@ -298,6 +325,7 @@ func (c *driftCheck) acceptOrRevert(st *task.Stack, seen *observer.Observation, 
 		st.Working.Record.Resources[seen.LogicalID] = seen.Subject.Accepted(seen.Live, properties)
 		st.Working.Changed = true
 		seen.Status = tasks.Accepted
+		c.resolve(st, seen.LogicalID)
 		st.Emit(findingEvent(runlog.OpDone, seen.Finding, "accept"))
 	default:
 		c.Reverts = append(c.Reverts, &revert{Stack: index, Finding: len(c.driftProgress.Report.Stacks[index].Resources), Update: seen.Subject.Revert(seen.Live, properties)})

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -62,6 +63,8 @@ type closing struct {
 	result runlog.Result
 	// nestedUnstable has the unstable resources of the runs of nested stacks, by run ID. It is set by addNested.
 	nestedUnstable map[string][]runlog.Unstable
+	// drift is set by startDrift, unless the run can't have changed the record of drift.
+	drift *parallel.Call[struct{}]
 }
 
 // Stack ends the run of a stack after its last decision, and returns its result. The run must hold the stack's lock.

@@ -39,6 +39,7 @@ var steps = []step{
 	{on: withLock, take: (*closing).keepNestedOfPreview},
 	{on: always, take: (*closing).keepConsent},
 	{on: always, take: (*closing).reportUnrestored},
+	{on: withLock, take: (*closing).startDrift},
 
 	// One of these writes or deletes the outputs, the rollback journal and the stack's other files.
 	{on: done, command: runlog.CommandDeploy, take: (*closing).finishDeploy},
@@ -81,6 +82,8 @@ func pure(take func(*closing)) func(*closing, context.Context) error {
 
 // takeSteps takes the steps that apply to the run, and returns its result.
 func (c *closing) takeSteps(ctx context.Context) (runlog.Result, error) {
+	defer c.awaitDrift()
+
 	for _, s := range steps {
 		otherCommand := s.command != "" && s.command != c.header.Command
 		if otherCommand || !c.ends(s.on) {

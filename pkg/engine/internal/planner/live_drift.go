@@ -26,6 +26,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -52,6 +53,8 @@ type checkedStack struct {
 	seen []observer.Observation
 	// events has an event for each drifted resource, whatever the app says.
 	events []runlog.Event
+	// reading is the same for the record of drift.
+	reading driftrecord.Reading
 	// busy is true if another run may have changed the resources.
 	busy bool
 	// ignoredTags has the saved and the new lists of the stack and of the stacks around it.
@@ -152,6 +155,7 @@ func (d *deployment) observeStack(ctx context.Context, c *checkedStack, rec *sta
 	_ = d.Facts.Schemas(d.req, c.ref, o.Schemas).Cover(ctx, slices.Collect(maps.Values(rec.Resources))) // The plan has the same warnings.
 	all := observer.Subjects(rec, o.Schemas)
 	c.seen = o.ObserveAll(ctx, all, slices.Sorted(maps.Keys(all)), driftConcurrency)
+	c.reading = observer.ReadingOf(c.ref, rec, c.seen)
 	for i := range c.seen {
 		seen := &c.seen[i]
 		if seen.Status == tasks.Modified || seen.Status == tasks.Deleted {
@@ -201,6 +205,7 @@ func (d *deployment) checkBusy(ctx context.Context, c *checkedStack) error {
 	for i, seen := range c.seen {
 		c.seen[i] = seen.Unchecked(observer.Locked)
 	}
+	c.reading = observer.ReadingOf(c.ref, &state.Record{Resources: c.reading.Entries}, c.seen)
 	return nil
 }
 
@@ -236,7 +241,8 @@ type DriftFound struct {
 	// Report has live values, so it is only for the caller.
 	Report tasks.DriftReport
 	// Events say as much as those of `slipway drift`. They lack their run and their time.
-	Events []runlog.Event
+	Events   []runlog.Event
+	Readings []driftrecord.Reading
 }
 
 // found returns nil if nothing was checked.
@@ -257,7 +263,8 @@ func (check driftCheck) found() *DriftFound {
 			events = append(events, c.completeEvents()...)
 		}
 	}
-	return &DriftFound{Report: report.Masked(), Events: events}
+	readings := collections.Map(check, func(c *checkedStack) driftrecord.Reading { return c.reading })
+	return &DriftFound{Report: report.Masked(), Events: events, Readings: readings}
 }
 
 // completeEvents returns the events of a stack's check. A deployment checks again after a wait, so their IDs depend on the findings.

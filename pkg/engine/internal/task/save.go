@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,12 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/deployed"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
@@ -207,7 +210,17 @@ func (s *Session) writeAll(ctx context.Context, states []*workingstate.State) er
 	}
 
 	s.markOutermost(ctx, states)
+	s.carryDrift(ctx)
 	return nil
+}
+
+// carryDrift lets the known drift follow the resources that the pending changes have moved or removed.
+func (s *Session) carryDrift(ctx context.Context) {
+	saved := collections.Map(s.file.Changes, func(c change) driftrecord.Saved {
+		return driftrecord.Saved{Stack: c.Stack.StackRef, Entries: cmp.Or(c.Record, &state.Record{}).Resources}
+	})
+	err := driftrecord.Store{States: s.Planner.States}.Rearranged(ctx, saved)
+	s.Note(driftrecord.NotUpdated(err)...)
 }
 
 // markOutermost marks the stacks as changed of which the pending changes have written only nested stacks. The record of what a stack runs

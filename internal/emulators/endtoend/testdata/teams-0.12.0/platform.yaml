@@ -4,6 +4,12 @@ Parameters:
   CallerPolicyArn:
     Type: String
     Description: The control plane's output of this name
+  AlarmEmail:
+    Type: String
+    Description: The address that gets the control plane's alarms, if any
+
+Conditions:
+  HasAlarmEmail: !Not [!Equals [!Ref AlarmEmail, ""]]
 
 Resources:
   PlatformTeam:
@@ -39,9 +45,16 @@ Resources:
     Properties:
       TopicName: slipway-notifications
 
-  # An account can have only one provider for GitHub. Remove this resource if yours has one.
-  GitHub:
-    Type: AWS::IAM::OIDCProvider
+  Alarms:
+    Type: AWS::SNS::Topic
+    Condition: HasAlarmEmail
     Properties:
-      Url: https://token.actions.githubusercontent.com
-      ClientIdList: [sts.amazonaws.com]
+      TopicName: slipway-alarms
+
+  AlarmSubscription:
+    Type: AWS::SNS::Subscription
+    Condition: HasAlarmEmail
+    Properties:
+      TopicArn: !Ref Alarms
+      Protocol: email
+      Endpoint: !Ref AlarmEmail

@@ -6,11 +6,21 @@ Parameters:
     AllowedPattern: '[a-z][a-z0-9-]*'
   Repository:
     Type: String
-    Description: The GitHub repository, as the subject of its tokens has it
-    AllowedPattern: '[\w.@-]+/[\w.@-]+'
+    Description: The GitHub repository, as the subject of its tokens has it, if any
+  UploadsBucket:
+    Type: String
   CallerPolicyArn:
     Type: String
     Description: The control plane's output of this name
+  ApproveInGitHub:
+    Type: String
+    Description: Whether a job of the GitHub environment slipway-approval gets a role that can approve
+    AllowedValues: ["true", "false"]
+    Default: "false"
+
+Conditions:
+  HasRepository: !Not [!Equals [!Ref Repository, ""]]
+  ApprovesInGitHub: !Equals [!Ref ApproveInGitHub, "true"]
 
 Resources:
   Developers:
@@ -29,6 +39,7 @@ Resources:
 
   Diff:
     Type: AWS::IAM::Role
+    Condition: HasRepository
     Properties:
       RoleName: !Sub ${Team}-diff
       Description: Compares a pull request with production
@@ -47,6 +58,7 @@ Resources:
 
   Preview:
     Type: AWS::IAM::Role
+    Condition: HasRepository
     Properties:
       RoleName: !Sub ${Team}-preview
       Description: Deploys a pull request to development
@@ -65,6 +77,7 @@ Resources:
 
   Deploy:
     Type: AWS::IAM::Role
+    Condition: HasRepository
     Properties:
       RoleName: !Sub ${Team}-deploy
       Description: Deploys the main branch
@@ -89,4 +102,24 @@ Resources:
             Statement:
               - Effect: Allow
                 Action: s3:PutObject
-                Resource: !Sub arn:${AWS::Partition}:s3:::slipway-${AWS::AccountId}-${AWS::Region}/inbox/${Team}/*
+                Resource: !Sub arn:${AWS::Partition}:s3:::${UploadsBucket}/inbox/${Team}/*
+
+  # The subject names neither the branch nor the workflow, so only the environment's protection rules guard this role.
+  Approve:
+    Type: AWS::IAM::Role
+    Condition: ApprovesInGitHub
+    Properties:
+      RoleName: !Sub ${Team}-approve
+      Description: Approves the main branch's deploys to production, after a reviewer in GitHub has
+      ManagedPolicyArns: [!Ref CallerPolicyArn]
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: sts:AssumeRoleWithWebIdentity
+            Principal:
+              Federated: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:oidc-provider/token.actions.githubusercontent.com
+            Condition:
+              StringEquals:
+                token.actions.githubusercontent.com:aud: sts.amazonaws.com
+                token.actions.githubusercontent.com:sub: !Sub repo:${Repository}:environment:slipway-approval
