@@ -35,7 +35,7 @@ func newRules(s settings, storage stores, fns functions, m machines, undelivered
 	for _, r := range rules {
 		sources = append(sources, r.AttrArn())
 	}
-	// The policy is inline, because Cloud Control can't provision AWS::SQS::QueuePolicy.
+	// The policy stays inline: the deletion of this resource would remove the policy that another type has just set.
 	awssqs.NewCfnQueueInlinePolicy(s.stack, jsii.String("UndeliveredPolicy"), &awssqs.CfnQueueInlinePolicyProps{
 		Queue: undelivered.Ref(),
 		PolicyDocument: policy(

@@ -102,6 +102,9 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock, error) {
 	held, err := s.ReadLock(ctx, stack, region)
 	if errors.Is(err, ErrNotFound) {
+		held, err = s.ReadLock(objectstore.Expected(ctx), stack, region)
+	}
+	if errors.Is(err, ErrNotFound) {
 		return nil, fmt.Errorf("lock of stack %s in %s: it is gone: %w", stack, partition.Region(region), ErrLockLost)
 	}
 	if err != nil {
@@ -174,7 +177,7 @@ func (l *Lock) writeIfOwned(ctx context.Context, doing string, write func(etag s
 		case !errors.Is(err, objectstore.ErrPrecondition):
 			return fmt.Errorf("%s the lock of stack %s in %s: %w", doing, l.Stack, l.Region, err)
 		}
-		held, err := l.store.ReadLock(ctx, l.Stack, l.Region)
+		held, err := l.store.ReadLock(objectstore.Expected(ctx), l.Stack, l.Region)
 		switch {
 		case errors.Is(err, ErrNotFound) && goneIsFine:
 			return nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sort"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -129,6 +130,18 @@ func named(ds diag.Diagnostics, stack string) diag.Diagnostics {
 		out[i] = d
 	}
 	return out
+}
+
+// HasMissedState reports whether a stack has a state, although a read has just found only its sidecar. S3 denies only new objects, so an
+// older sidecar costs no request.
+func (s *Store) HasMissedState(ctx context.Context, stack, region string, sidecar *Sidecar) bool {
+	if sidecar.Next.StateDigest == "" || s.now().Sub(time.UnixMilli(sidecar.LastModified)) > objectstore.DoubtfulFor {
+		return false
+	}
+
+	_, err := s.Objects.Get(objectstore.Expected(ctx), s.StateKey(stack, region))
+
+	return !errors.Is(err, objectstore.ErrNotFound)
 }
 
 func (s *Store) read(ctx context.Context, stack, region string) (data []byte, etag string, legacy bool, err error) {

@@ -170,7 +170,7 @@ func (a *uploadAdmission) read(ctx context.Context) (Submission, error) {
 
 // document decodes the uploaded JSON document. It rejects an upload that is more than a day old.
 func (a *uploadAdmission) document(ctx context.Context, into any) error {
-	obj, err := upload.OpenObject(ctx, a.admitter.Bucket, a.admitter.Name, a.admitter.Account, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
+	obj, err := a.admitter.openObject(ctx, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
 	if err != nil {
 		return err
 	}

@@ -34,9 +34,20 @@ func (d *Desk) limits() upload.Limits {
 	return d.Limits
 }
 
+// openObject opens an upload that a request has named, and that therefore should exist.
+func (d *Desk) openObject(ctx context.Context, ref upload.Ref) (object *upload.Object, err error) {
+	isMissing := func(err error) bool { return errors.Is(err, upload.ErrNoUpload) }
+	err = objectstore.Rereads.Retry(ctx, d.Engine.Clock, isMissing, func() (err error) {
+		object, err = upload.OpenObject(ctx, d.Bucket, d.Name, d.Account, ref)
+		return err
+	})
+
+	return object, err
+}
+
 // open opens an archive. It can be read until ctx ends.
 func (d *Desk) open(ctx context.Context, ref upload.Ref) (*archive, error) {
-	object, err := upload.OpenObject(ctx, d.Bucket, d.Name, d.Account, ref)
+	object, err := d.openObject(ctx, ref)
 	if err != nil {
 		return nil, err
 	}

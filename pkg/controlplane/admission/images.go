@@ -65,8 +65,7 @@ func (s images) fromLayers(ctx context.Context, digest string) (*image.Image, er
 		return nil, errors.New("it is not under a caller's prefix")
 	}
 	open := func(ctx context.Context, digest string) (*upload.Object, error) {
-		d := s.source.admitter
-		return upload.OpenObject(ctx, d.Bucket, d.Name, d.Account, upload.Ref{Key: LayerKey(from.who.Principal, digest)})
+		return s.source.admitter.openObject(ctx, upload.Ref{Key: LayerKey(from.who.Principal, digest)})
 	}
 	document := func(digest string) ([]byte, error) {
 		object, err := open(ctx, digest)

@@ -167,7 +167,7 @@ func MissingPolicy(severity diag.Severity) diag.Diagnostic {
 
 // ReadPolicy reads the stored policy. If the policy is missing or invalid, it returns diag.Diagnostics, so that no request is allowed.
 func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) {
-	obj, err := objects.Get(ctx, layout.PolicyKey)
+	obj, err := objectstore.GetExpected(ctx, objects, layout.PolicyKey)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return Policy{}, diag.Diagnostics{MissingPolicy(diag.Error)}
 	}

@@ -63,6 +63,11 @@ func (f Files) Load(ctx context.Context) (*state.Record, string, error) {
 	return f.store.Load(ctx, f.Name, f.Region)
 }
 
+// HasMissedState reports whether the stack has a state, although a read has just found only its sidecar.
+func (f Files) HasMissedState(ctx context.Context, sidecar *state.Sidecar) bool {
+	return f.store.HasMissedState(ctx, f.Name, f.Region, sidecar)
+}
+
 // LoadLenient is like Load, but repairs damaged state and returns warnings. It is for callers that do not write the state.
 func (f Files) LoadLenient(ctx context.Context) (*state.Record, string, diag.Diagnostics, error) {
 	return f.store.LoadLenient(ctx, f.Name, f.Region)

@@ -90,6 +90,15 @@ type State struct {
 
 // Load reads a stack's state and sidecar. A stack that has no state gets an empty Record.
 func Load(ctx context.Context, files stackstate.Files) (*State, error) {
+	ws, err := load(ctx, files)
+	if err == nil && ws.Persisted == nil && files.HasMissedState(ctx, ws.Sidecar) {
+		return load(objectstore.Expected(ctx), files)
+	}
+
+	return ws, err
+}
+
+func load(ctx context.Context, files stackstate.Files) (*State, error) {
 	ws := &State{}
 	rec, etag, err := files.Load(ctx)
 	switch {

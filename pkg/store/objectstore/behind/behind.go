@@ -529,6 +529,9 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 		return o, false, err
 	}
 	k, ok := s.readCached(key, age)
+	if k.absent && objectstore.IsExpected(ctx) {
+		ok = false
+	}
 	if ok {
 		s.refreshSign(ctx, key)
 	}

@@ -22,11 +22,15 @@ var retries = backoff.Policy{First: 50 * time.Millisecond, Attempts: 7, Jitter: 
 
 // retry calls f, and retries while again(err) is true.
 func (s *Store) retry(ctx context.Context, again func(error) bool, f func() error) error {
-	clk := s.Clock
-	if clk == nil {
-		clk = clock.Real{}
+	return retries.Retry(ctx, s.clock(), again, f)
+}
+
+func (s *Store) clock() clock.Clock {
+	if s.Clock == nil {
+		return clock.Real{}
 	}
-	return retries.Retry(ctx, clk, again, f)
+
+	return s.Clock
 }
 
 // hadNoEffect reports whether a write has failed for a reason that passes, and can be retried.

@@ -63,6 +63,18 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	if err := checkKey(key); err != nil {
 		return objectstore.Object{}, err
 	}
+
+	var o objectstore.Object
+	isDoubtful := func(err error) bool { return objectstore.IsExpected(ctx) && errors.Is(err, objectstore.ErrNotFound) }
+	err := objectstore.Rereads.Retry(ctx, s.clock(), isDoubtful, func() (err error) {
+		o, err = s.get(ctx, key)
+		return err
+	})
+
+	return o, err
+}
+
+func (s *Store) get(ctx context.Context, key string) (objectstore.Object, error) {
 	var o objectstore.Object
 	// The connection may break while the body is being read, and the client's own retries don't cover that stage.
 	err := s.retry(ctx, brokenBody, func() error {

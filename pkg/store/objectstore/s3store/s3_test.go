@@ -375,3 +375,17 @@ func TestAWriteIsRepeatedAfterASpurious404(t *testing.T) {
 		t.Errorf("after the last attempt, got %v, want an error that does not say that the object is gone", err)
 	}
 }
+
+func TestAnExpectedObjectIsReadAgainAfterA404(t *testing.T) {
+	missing := errorResponse(http.StatusNotFound, "NoSuchKey")
+
+	s, _, _ := newScriptedStore(t, missing, missing, response{status: http.StatusOK})
+	if _, err := s.Get(objectstore.Expected(t.Context()), "k"); err != nil {
+		t.Errorf("after two wrong responses, got %v", err)
+	}
+
+	s, _, _ = newScriptedStore(t, missing, missing, missing)
+	if _, err := s.Get(objectstore.Expected(t.Context()), "k"); !errors.Is(err, objectstore.ErrNotFound) {
+		t.Errorf("after three such responses, got %v, want that the object is missing", err)
+	}
+}
