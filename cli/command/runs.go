@@ -65,8 +65,12 @@ func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 
 	h.Waiting = timeline.WaitingRun(h, children).Waiting
 	e := views.NewRunEntry(h)
+	listed := map[addrs.StackRef]bool{}
 	for _, c := range children {
-		e.AddStack(c.Stack)
+		if !listed[c.Stack] { // A stack has a second run if a move or another stack has postponed its deletions.
+			e.AddStack(c.Stack)
+		}
+		listed[c.Stack] = true
 	}
 	// There are no per-stack runs if the run has not started, or if they have expired. Take the stacks from the audit record instead.
 	if len(children) == 0 && h.Audit != nil {

@@ -172,7 +172,7 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 			n.Runs = append(n.Runs, h)
 		}
 		for _, op := range run.Ops {
-			if op.Revision <= since && !hasDrift[op.Child] {
+			if op.Revision <= since && !hasDrift[op.Child] && !run.Abandoned {
 				continue
 			}
 			if _, known := w.sources[op.Source]; !known {
@@ -184,6 +184,9 @@ func (s *Server) changes(ctx context.Context, n *update, w *watchedRun, since in
 			}
 			if hasDrift[op.Child] && op.Status == timeline.Succeeded {
 				sent.Status = drifted
+			}
+			if run.Abandoned && op.Start != 0 && op.End == 0 { // No event ends the operation of a process that has died.
+				sent.Status, sent.End = timeline.Unfinished, max(op.Start, millis(w.Events[len(w.Events)-1].Time))
 			}
 			sent.Source = w.sources[op.Source]
 			n.Ops = append(n.Ops, sent)

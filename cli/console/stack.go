@@ -157,6 +157,11 @@ func (s *Server) pageOf(w *watchedStack, ref addrs.StackRef) stackPage {
 		run.Direct = s.history.IsDirect(h.RunID)
 		out.History = append(out.History, pastRun{heading: run, Rollback: rollbackOf(h, runs)})
 	}
+	for _, h := range runs.unreached {
+		if h.Result == runlog.ResultFailed {
+			out.History = append(out.History, pastRun{heading: w.headingOf(h)})
+		}
+	}
 	if w.details != nil {
 		details := *w.details
 		entry, details.Past, out.Details = details.Entry, nil, &details

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -31,7 +32,7 @@ func rollbackOf(h runlog.Header, runs *history) string {
 	reverting := first(runs.own, func(other runlog.Header) bool {
 		return nested && other.Root == h.Root && other.Command == runlog.CommandRollback && other.Result != ""
 	})
-	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced+c.Deleted+c.Unfinished > 0 }
+	reverting = cmp.Or(reverting, laterRollback(h, runs))
 	switch {
 	case h.Rollback == runlog.RollbackComplete || (reverting != nil && reverting.Result == runlog.ResultSucceeded):
 		return "rolled back"
@@ -39,10 +40,33 @@ func rollbackOf(h runlog.Header, runs *history) string {
 		return "not completely rolled back"
 	case h.Result != runlog.ResultFailed || h.Phase == plan.PhaseRollback:
 		return "" // Release 0.5.0 has not recorded that a rollback was complete.
-	case changed(h.Counts) || changed(h.Nested):
+	case hasChanged(h.Counts, h.Nested):
 		return "not rolled back"
 	}
 	return ""
+}
+
+// laterRollback returns the last `slipway rollback` of a failed deploy, or nil. A successful deploy ends the journal that it would use.
+func laterRollback(h runlog.Header, runs *history) (rollback *runlog.Header) {
+	if h.Result != runlog.ResultFailed {
+		return nil
+	}
+
+	newer := runs.own[:max(slices.IndexFunc(runs.own, func(other runlog.Header) bool { return other.RunID == h.RunID }), 0)]
+	for i, other := range slices.Backward(newer) {
+		switch {
+		case other.Command == runlog.CommandRollback && other.Result != "" && hasChanged(other.Counts, other.Nested):
+			rollback = &newer[i]
+		case other.Command == runlog.CommandDeploy && other.Result == runlog.ResultSucceeded:
+			return rollback
+		}
+	}
+
+	return rollback
+}
+
+func hasChanged(counts ...runlog.Counts) bool {
+	return slices.ContainsFunc(counts, func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced+c.Deleted+c.Unfinished > 0 })
 }
 
 // readOuterDeploy finds the last successful deploy of the outermost stack around a nested one.

@@ -118,7 +118,7 @@ func changesOf(e RunEntry) string {
 		}
 		parts = append(parts, part)
 	}
-	countsResources := !slices.Contains(tasks.ReadingCommands, e.Command) && !audit.PublishesOnly(e.Audit)
+	countsResources := !slices.Contains(tasks.ReadingCommands, e.Command) && !audit.PublishesOnly(e.Audit) && e.Command != audit.PolicyPut
 	notCounted := e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || !countsResources)
 	if len(parts) > 0 || notCounted || (audit.IsDryRun(e.Audit) && e.Counts.Drifted == 0) {
 		return strings.Join(parts, "; ")

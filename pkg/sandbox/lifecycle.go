@@ -203,6 +203,7 @@ func (o *operation) update() error {
 		desired = withoutNulls(desired).(map[string]any)
 		o.keepUnchanged(desired, row.model)
 		o.keepOtherTags(desired, row.model)
+		o.keepOtherItems(desired, row.model)
 		for _, path := range row.filled {
 			// Generated values stay unless the caller overrides them.
 			if v, ok := get(row.model, path); ok && !present(desired, path) {

@@ -53,7 +53,7 @@ function Matches({ runs, query }) {
   /** @type {ReturnType<typeof useQuery<Record<string, string[]>>>} */
   const terms = useQuery(`stack/terms?${query}`, runs.map((run) => run.standing).join());
   const matches = searched();
-  const found = runs.filter((r) => matches(r.id, r.owner, r.commit, ...textsOf(cells(r)), ...(terms.value?.[r.id] ?? [])));
+  const found = runs.filter((r) => matches(r.id, r.owner, r.commit, r.message, ...textsOf(cells(r)), ...(terms.value?.[r.id] ?? [])));
   return html`${terms.problem && freshness(terms)}${runTable(found, terms.loading ? "Searching…" : "No run matches.")}`;
 }
 
