@@ -1,7 +1,6 @@
 package command
 
 import (
-	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,7 +24,7 @@ import (
 func newApp(inv *invocation, templateStack string) *cdkapp.App {
 	g := inv.global
 	return &cdkapp.App{
-		Streams: inv.Streams, Clock: inv.Clock, Verbose: g.Verbose, JSON: inv.json, AtPrompt: inv.atPrompt,
+		Streams: inv.Streams, Clock: inv.Clock, Verbose: g.Verbose, JSON: inv.json,
 		Account: g.Account, Region: g.Region, TemplateStack: templateStack, Lease: g.assembly, Took: inv.waited.addSynthesis,
 		Validated: inv.waited.addValidation, SaltsPreviews: !g.Local && !g.Direct,
 		Configure: func(opts *synth.Options, plane plane.Plane) {
@@ -80,29 +79,32 @@ func addAddressFlags(fs *pflag.FlagSet, a *cdkapp.Flags) {
 	shown.Annotations[flagGroup] = []string{groupSelection}
 }
 
-// forSelection returns flags that make the app bundle only the assets of the selected stacks. It does so for the watch command and for
-// --exclusively. If the command uses a control plane, all assets are still bundled, because the control plane reads the whole cloud
-// assembly.
-func forSelection(ctx context.Context, b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
-	narrow := len(patterns) > 0 && (selection.Exclusively || b.app.Watched())
-	if narrow && b.app.MayLeavePartial(a) && b.plane.Capabilities().Reports == nil && b.selector.Scope.Account == "" {
-		a.Needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-			expanded := b.selector.ExpandStages(ctx, asm, patterns)
-			stacks, _, err := assembly.Select(asm, expanded, b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
-			return stacks, err
-		}
+// forSelection returns flags with which only the named stacks and their dependencies have to be complete. A control plane reads the whole
+// cloud assembly, so all stacks count there.
+func forSelection(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
+	if len(patterns) == 0 || b.plane.Capabilities().Reports != nil || b.selector.Scope.Account != "" {
+		return a
 	}
+
+	a.Patterns = patterns
+	a.Needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+		expanded := collections.Map(patterns, func(pattern string) string { return assembly.ExpandStage(asm.Stacks, pattern) })
+		stacks, _, err := assembly.Select(asm, expanded, b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
+
+		return stacks, err
+	}
+
 	return a
 }
 
 // forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. The plan and rehearse
 // commands skip nothing, because a later deploy uses their cloud assembly.
-func forDeploy(ctx context.Context, b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
+func forDeploy(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
 	a.Meanwhile = b.plane.Capabilities().WarmUp
 	if b.app.Watched() {
 		a = a.WithoutFindings()
 	}
-	return forSelection(ctx, b, patterns, a, selection)
+	return forSelection(b, patterns, a, selection)
 }
 
 // firstStackName returns the name of the stack in a command's first argument, or "" if that is a pattern or is not a stack.

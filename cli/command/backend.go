@@ -34,7 +34,7 @@ func newBackend(inv *invocation, plane plane.Plane) *backend {
 // purposeOf returns what a command does with a deployed stack that it names.
 func purposeOf(cmd *cobra.Command) locate.Purpose {
 	switch given := cmd.Flags().Changed; commandName(cmd) {
-	case "outputs", "logs", "state pull", "state browse":
+	case "outputs", "logs", "invoke", "exec", "state pull", "state browse":
 		return locate.ToRead
 	case "state versions":
 		return locate.ToReadHistory

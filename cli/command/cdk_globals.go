@@ -71,7 +71,7 @@ func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 		switch {
 		case suggest.TakesApp(cmd):
 			grouped(cmd.Flags(), groupApp, noLookups)
-		case slices.Contains([]string{"rollback", "diagnose", "logs", "outputs"}, cmd.Name()):
+		case slices.Contains([]string{"rollback", "diagnose", "logs", "outputs", "invoke", "exec"}, cmd.Name()):
 			addAddressFlags(cmd.Flags(), &inv.addressFlags)
 		}
 	}

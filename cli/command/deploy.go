@@ -118,7 +118,7 @@ func deployOnce(ctx context.Context, inv *invocation, f *deployFlags, args []str
 		return err
 	}
 	defer b.close(&err)
-	c, err := f.deployOf(ctx, b, args, forDeploy(ctx, b, args, f.app, f.selection))
+	c, err := f.deployOf(ctx, b, args, forDeploy(b, args, f.app, f.selection))
 	if w != nil {
 		deploy, failure := w.synthesized(ctx, c)
 		if err == nil && !deploy {

@@ -61,6 +61,7 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	b.selector.Scope.StateAccount = file.Options.StateAccount
 	c := &change{backend: b, command: runlog.CommandDeploy, desired: d, options: f.given, flags: f.change}
 	c.options.Options = file.Options
+	c.options.RelaxVPCRoutes = cmp.Or(file.Options.RelaxVPCRoutes, new(false))
 	c.options.OnDrift = cmp.Or(file.Options.OnDrift, f.given.OnDrift)
 	c.options.ResourceTimeouts = slices.Concat(file.Options.ResourceTimeouts, f.given.ResourceTimeouts)
 	if err := f.change.check(inv.Streams, f.given); err != nil {

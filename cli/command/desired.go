@@ -42,6 +42,9 @@ func (f *desiredFlags) prepare(fs *pflag.FlagSet, args []string) (err error) {
 	if err := checkAllowChange(f.given.AllowChange); err != nil {
 		return err
 	}
+	if fs.Changed("relax-vpc-routes") {
+		f.given.RelaxVPCRoutes = new(f.given.RelaxRoutes)
+	}
 	wholeApp := (f.selection.All && len(args) == 0) || assembly.IsEverything(args)
 	f.given.Group, f.given.Context, err = resolveGroup(f.given, fs, &f.app, wholeApp)
 	return err

@@ -33,7 +33,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 		withApp = app != ""
 	}
 	if withApp {
-		if asm, err = b.app.Synthesize(ctx, b.plane, b.app.ForDestroy(f.app)); err != nil {
+		if asm, err = b.app.Synthesize(ctx, b.plane, f.app.ForDestroy()); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -100,7 +100,7 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 		return err
 	}
 	defer b.close(&err)
-	c, err := f.deployOf(ctx, b, args, forSelection(ctx, b, args, f.app, f.selection))
+	c, err := f.deployOf(ctx, b, args, forSelection(b, args, f.app, f.selection))
 	if err != nil {
 		return err
 	}

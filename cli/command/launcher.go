@@ -1,25 +1,12 @@
 package command
 
-import (
-	"cmp"
-	"os"
-	"strconv"
-)
+import "os"
 
-// launch describes how this process was started. The npm package starts it through the launcher in cli/packaging/npm.
-type launch struct {
-	// pid is the ID of the process that the user's shell has started for this command: npx, the launcher or this process.
-	pid int
-	// assembly is the directory of the control plane's assembly in its npm package, or empty.
-	assembly string
-}
+// takePackagedAssembly returns the directory of the control plane's assembly in its npm package, or "". The launcher in cli/packaging/npm
+// passes it in a variable. That is taken out of the environment, because it does not describe the processes that this one starts.
+func takePackagedAssembly() string {
+	const name = "SLIPWAY_LAUNCHER_ASSEMBLY"
+	defer os.Unsetenv(name) //nolint:errcheck // it fails only for an invalid name
 
-// readLaunch takes the launcher's variables out of the environment, because they don't describe the processes that this one starts.
-func readLaunch() launch {
-	take := func(name string) string {
-		defer os.Unsetenv(name) //nolint:errcheck // it fails only for an invalid name
-		return os.Getenv(name)
-	}
-	pid, _ := strconv.Atoi(take("SLIPWAY_LAUNCHER_PID"))
-	return launch{pid: cmp.Or(pid, os.Getpid()), assembly: take("SLIPWAY_LAUNCHER_ASSEMBLY")}
+	return os.Getenv(name)
 }

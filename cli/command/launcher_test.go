@@ -29,11 +29,10 @@ func TestTheCopiesOfOneCtrlCCountOnce(t *testing.T) {
 }
 
 func TestTheLaunchersVariablesAreNotPassedOn(t *testing.T) {
-	t.Setenv("SLIPWAY_LAUNCHER_PID", "42")
 	t.Setenv("SLIPWAY_LAUNCHER_ASSEMBLY", "plane")
-	for _, want := range []launch{{pid: 42, assembly: "plane"}, {pid: os.Getpid()}} {
-		if got := readLaunch(); got != want {
-			t.Errorf("got %+v, want %+v", got, want)
+	for _, want := range []string{"plane", ""} {
+		if got := takePackagedAssembly(); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

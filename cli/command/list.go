@@ -46,7 +46,7 @@ func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) 
 		return err
 	}
 	defer b.close(&err)
-	asm, err := inv.app.Synthesize(ctx, b.plane, f.app.WithoutFindings())
+	asm, err := inv.app.Synthesize(ctx, b.plane, f.app.ForList())
 	if err != nil {
 		return err
 	}

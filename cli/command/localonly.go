@@ -15,6 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/report/runcode"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // With the build tag localonly, the program supports only the sandbox. `make demo` uses the tag, because compiling the AWS service clients
@@ -46,6 +48,12 @@ func credentialsMayPrompt(context.Context, GlobalFlags) bool { return false }
 func awsLogs(context.Context, GlobalFlags, string, clock.Clock, logReaders) (logReaders, error) {
 	return nil, localOnly()
 }
+
+func invokeInAWS(context.Context, *invocation, addrs.StackRef, runcode.Target, string) (runcode.Result, error) {
+	return runcode.Result{}, localOnly()
+}
+
+func ownAccount(context.Context, GlobalFlags) (string, error) { return "", localOnly() }
 
 func ownEvidence(GlobalFlags, diagnosis.Pause) diagnosis.Fetcher { return nil }
 

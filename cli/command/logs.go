@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +23,8 @@ import (
 const unannouncedWait = 2 * time.Second
 
 type logsFlags struct {
-	Since  string
-	Follow bool
+	Since, Filter, Request string
+	Follow                 bool
 }
 
 func newLogs(inv *invocation) *cobra.Command {
@@ -43,12 +44,16 @@ Your own credentials need logs:FilterLogEvents, or the account's read-only role 
 The sandbox of --local runs no code, so it has no logs.`,
 		Example: `  slipway logs --follow --direct
   slipway logs OrdersService/Worker --since 2h
+  slipway logs Dev/Web --filter "timed out"
+  slipway logs Dev/Web/Worker --request 4014bcd0
   slipway logs --preview pr-12
   slipway logs Prod/Web --since 2026-03-01T09:30:00Z --json`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runLogs(cmd.Context(), inv, f, args) },
 	}
 	cmd.Flags().StringVar(&f.Since, "since", "10m", "begin at `TIME`: a duration ago, or a time such as 2026-03-01T09:30:00Z")
+	cmd.Flags().StringVar(&f.Filter, "filter", "", "print only events with this `TEXT`: a word, a phrase, or a filter pattern of CloudWatch Logs")
+	cmd.Flags().StringVar(&f.Request, "request", "", "print one invocation of the last day, by its request `ID` or the beginning of that")
 	cmd.Flags().BoolVarP(&f.Follow, "follow", "f", false, "keep printing new events until Ctrl-C")
 	addPreviewFlag(cmd.Flags(), &inv.addressFlags)
 	jsonFlag(cmd, new(bool), "print each event as one line of JSON")
@@ -56,6 +61,9 @@ The sandbox of --local runs no code, so it has no logs.`,
 }
 
 func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) error {
+	if err := f.prepareRequest(inv.cmd.Flags()); err != nil {
+		return err
+	}
 	since, err := parsePastTime("--since", f.Since, inv.Clock.Now())
 	if err != nil {
 		return err
@@ -74,15 +82,15 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 	shown := false
 	partial := false
 	var failures diag.Diagnostics
+	show := func(l functionlogs.Line) error {
+		shown = true
+		return inv.Streams.Log(views.LogEntry{
+			Time: l.Time.UTC(), Source: l.Label, Account: l.Group.Stack.Account, Region: l.Group.Stack.Region,
+			LogGroup: l.Group.Name, LogStream: l.Stream, Message: l.Message,
+		}, inv.json)
+	}
 	tail := functionlogs.Tail{
-		Clock: inv.Clock,
-		Show: func(l functionlogs.Line) error {
-			shown = true
-			return inv.Streams.Log(views.LogEntry{
-				Time: l.Time.UTC(), Source: l.Label, Account: l.Group.Stack.Account, Region: l.Group.Stack.Region,
-				LogGroup: l.Group.Name, LogStream: l.Stream, Message: l.Message,
-			}, inv.json)
-		},
+		Clock: inv.Clock, Show: show, Pattern: functionlogs.PatternOf(cmp.Or(f.Request, f.Filter)),
 		Warn: func(p functionlogs.Problem) {
 			failures = append(failures, unreadableLogs(p))
 			partial = partial || !errors.Is(p.Err, functionlogs.ErrLogClass) // No later command could read such a log group either.
@@ -90,13 +98,16 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 	}
 	tail.Set(groups, reader, since)
 	announceReading(inv.Streams, len(groups))
-	if f.Follow {
+	switch {
+	case f.Follow:
 		tail.Warn = func(p functionlogs.Problem) { inv.Streams.Diagnostics(diag.Diagnostics{unreadableLogs(p)}) }
 		if !inv.Streams.Quiet {
 			inv.Streams.Notice("Following %s. Ctrl-C ends it.", texts.Plural(len(groups), "log group"))
 		}
 		err = tail.Follow(ctx)
-	} else {
+	case f.Request != "":
+		err = printRequest(ctx, inv.Streams, &tail, reader, f.Request)
+	default:
 		err = tail.Print(ctx)
 	}
 	switch {
@@ -119,6 +130,11 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 		if partial {
 			return exitError{ExitPartial}
 		}
+	case !shown && f.Request != "":
+		return refusal("request_not_found", fmt.Sprintf("no invocation with the request ID %s has begun since %s", f.Request, since.UTC().Format(time.RFC3339)),
+			"A log takes some seconds to arrive, and `--since` goes further back.")
+	case !shown && !inv.Streams.Quiet && f.Filter != "":
+		inv.Streams.Notice("No event since %s matches. The filter is case-sensitive, and --since goes further back.", since.UTC().Format(time.RFC3339))
 	case !shown && !inv.Streams.Quiet:
 		inv.Streams.Notice("Nothing was logged to %s since %s. --since goes further back.", texts.Plural(len(groups), "log group"), since.UTC().Format(time.RFC3339))
 	}

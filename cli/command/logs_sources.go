@@ -22,7 +22,7 @@ func (b *backend) logSources(ctx context.Context, addresses []string) (all []fun
 		return functionlogs.WithoutTraffic(all), err
 	}
 	for _, address := range addresses {
-		sources, err := b.sourcesAt(ctx, states, address)
+		sources, _, err := b.sourcesAt(ctx, states, address)
 		if err != nil {
 			return nil, err
 		}
@@ -31,8 +31,8 @@ func (b *backend) logSources(ctx context.Context, addresses []string) (all []fun
 	return all, nil
 }
 
-// sourcesAt returns the deployed resources that an address refers to.
-func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address string) ([]functionlogs.Source, error) {
+// sourcesAt returns the deployed resources that an address refers to, and their stacks.
+func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address string) ([]functionlogs.Source, []locate.Place, error) {
 	find := func(places ...locate.Place) ([]functionlogs.Source, error) {
 		sources, err := b.sourcesIn(ctx, states, places)
 		if err != nil || places[0].Whole {
@@ -46,12 +46,12 @@ func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address 
 	}
 	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Deployed: true, Contains: contains}, address)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if sources, err := find(places...); err != nil || places[0].Whole || len(sources) > 0 {
-		return sources, err
+		return sources, places, err
 	}
-	return nil, refusal("resource_not_found", fmt.Sprintf("%q is not a deployed stack, construct or resource", address),
+	return nil, nil, refusal("resource_not_found", fmt.Sprintf("%q is not a deployed stack, construct or resource", address),
 		diag.Slipway("state list"), " shows the stacks, and ", diag.Slipway("state show", "STACK"), " shows the resources of one.")
 }
 

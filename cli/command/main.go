@@ -42,7 +42,6 @@ const (
 func Main() int {
 	isolated.Serve()
 	saveMemory()
-	started := readLaunch()
 	ctx, interrupts, stop := interruptible(context.Background())
 	defer stop()
 	env := &Environment{
@@ -53,8 +52,7 @@ func Main() int {
 		evidence:         ownEvidence,
 		waited:           startStopwatch(clock.Real{}),
 		interrupts:       interrupts,
-		atPrompt:         leadsProcessGroup(started.pid),
-		packagedAssembly: started.assembly,
+		packagedAssembly: takePackagedAssembly(),
 	}
 	defer env.Streams.KeepAlive(env.Clock)()
 	return Run(ctx, env, os.Args[1:])
@@ -75,8 +73,6 @@ type Environment struct {
 	waited *stopwatch
 	// interrupts reports a second Ctrl-C. It is nil if the command handles no signals.
 	interrupts *interrupts
-	// atPrompt is true if the command leads its own process group, which indicates an interactive shell instead of a script.
-	atPrompt bool
 	// packagedAssembly is the directory of the control plane's assembly, if that was installed with npm.
 	packagedAssembly string
 }

@@ -21,6 +21,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
+	"github.com/slipway-cdk/slipway/pkg/report/runcode"
+	"github.com/slipway-cdk/slipway/pkg/report/runcode/awsinvoke"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -122,4 +124,40 @@ func logsOf(clients *accounts.Accounts, session string, clk clock.Clock) logRead
 		as := acting.Acting{Stack: stack, RunID: session, Role: acting.Role{ARN: clients.Roles[stack.Account]}}
 		return awslogs.Reader(clients.Config(stack.Account, stack.Region), as, clk)
 	}
+}
+
+// invokeInAWS calls a target with the user's own credentials for its account, and never with the read-only role. id names a state machine's
+// execution.
+func invokeInAWS(ctx context.Context, inv *invocation, stack addrs.StackRef, t runcode.Target, id string) (runcode.Result, error) {
+	g := *inv.global
+	g.Region = cmp.Or(g.Region, t.Region)
+
+	clients, err := ownClients(ctx, g, func(cfg aws.Config) aws.Config { return cfg })
+	if err != nil {
+		return runcode.Result{}, err
+	}
+
+	invoker := awsinvoke.Invoker{
+		Config: clients.Config(t.Account, t.Region), Clock: inv.Clock,
+		Started: func(execution string) { inv.Streams.Notice("Started %s.", execution) },
+	}
+
+	stack = addrs.StackRef{Account: t.Account, Region: t.Region, Name: addrs.Outermost(stack).Name}
+	as := acting.Acting{Stack: stack, RunID: run.NewRunID(inv.Clock.Now()), Role: acting.Role{ARN: clients.Roles[t.Account]}}
+
+	return invoker.Invoke(acting.With(ctx, as), t, id)
+}
+
+// ownAccount returns the account of the user's own credentials. The sandbox needs none.
+func ownAccount(ctx context.Context, g GlobalFlags) (string, error) {
+	if g.Local {
+		return "", nil
+	}
+
+	cfg, err := awsConfig(ctx, g)
+	if err != nil {
+		return "", err
+	}
+
+	return direct.Account(ctx, cfg)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"os"
@@ -143,6 +144,8 @@ func (c *change) planFile(ctx context.Context) (file planfile.File, err error) {
 		Version: planfile.Version, CreatedAt: c.Clock.Now().UTC(), Simulated: c.plane.Capabilities().Simulation != nil,
 		Assembly: c.asm.Dir, Options: c.options.Options, Parameters: map[string]map[string]string{},
 	}
+	// A saved plan keeps its order, whatever the default of the release that deploys it.
+	file.Options.RelaxVPCRoutes = cmp.Or(file.Options.RelaxVPCRoutes, new(true))
 	// Store the assembly's path relative to the working directory if possible. The CI job that deploys the plan may check out the project
 	// in a different directory.
 	if here, err := os.Getwd(); err == nil {

@@ -235,12 +235,14 @@ var documents = map[string]struct {
 	"rollouts":  {[]eventlog.Listed{}, []string{"rollout list"}},
 	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout retry", "rollout revert",
 		"runs show", "runs watch", "runs approve", "runs reject", "cancel"}},
-	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // `rollout list --versions` prints this document
-	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
-	"schemas":  {[]views.SchemaEntry{}, []string{"schema"}},
-	"log":      {views.LogEntry{}, []string{"logs"}},
-	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // also the format of --outputs-file
-	"version":  {version{}, []string{"version"}},
+	"deployed":   {[]versions.Deployed{}, []string{"rollout list"}}, // `rollout list --versions` prints this document
+	"alarm":      {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
+	"schemas":    {[]views.SchemaEntry{}, []string{"schema"}},
+	"log":        {views.LogEntry{}, []string{"logs"}},
+	"invocation": {views.InvocationDocument{}, []string{"invoke"}},
+	"variables":  {map[string]string{}, []string{"exec"}},
+	"outputs":    {map[string]map[string]any{}, []string{"outputs"}}, // also the format of --outputs-file
+	"version":    {version{}, []string{"version"}},
 }
 
 func documentLines() []string {

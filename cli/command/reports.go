@@ -115,7 +115,7 @@ func (r *reports) guardLog(cmd *cobra.Command, streams *views.Streams) {
 // commands print text for people, which may quote templates, commits or AWS. Other commands may print the content of a file, which must
 // not be altered.
 var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{
-	"rehearse", "show", "outputs", "logs", "events", "runs show", "state show", "diagnose", "drift",
+	"rehearse", "show", "outputs", "logs", "invoke", "events", "runs show", "state show", "diagnose", "drift",
 	"runs approve", "runs reject", "rollout run", "rollout retry", "rollout revert", "rollout list", "state list",
 })
 

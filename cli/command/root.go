@@ -51,7 +51,7 @@ put it into cdk.json:
 			root.AddCommand(c)
 		}
 	}
-	group(dailyWork, newDeploy(inv), newDiff(inv), newWatch(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
+	group(dailyWork, newDeploy(inv), newDiff(inv), newWatch(inv), newInvoke(inv), newExec(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
 	group("Inspect and plan", newSynth(inv), newList(inv), newPlan(inv), newShow(inv), newRehearse(inv))
 	group("Release and roll back", newRollout(inv), newPublishAssets(inv), newRevert(inv), newRollback(inv), newFreeze(inv))
 	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv))
@@ -93,6 +93,28 @@ var inAnotherGroup = map[string]string{
 	"rollout cancel": "cancel", "runs cancel": "cancel",
 }
 
+// guessed maps the commands that people expect from other tools to those that do the job.
+var guessed = map[string][]string{
+	"approve": {"runs approve"}, "reject": {"runs reject"}, "history": {"runs list"}, "status": {"runs list", "state list"},
+	"undo": {"revert"}, "whoami": {"doctor"}, "promote": {"rollout run"}, "unfreeze": {"freeze"},
+	"call": {"invoke"}, "run": {"invoke", "exec"}, "env": {"exec"}, "shell": {"exec"}, "tail": {"logs"}, "dev": {"watch"}, "sync": {"watch"},
+	"apply": {"deploy"}, "up": {"deploy"}, "delete": {"destroy"}, "remove": {"destroy"}, "unlock": {"force-unlock"},
+}
+
+// describeGuessed returns what the commands behind a guess do.
+func describeGuessed(root *cobra.Command, guess string) (advice []any) {
+	for _, path := range guessed[guess] {
+		cmd, _, _ := root.Find(strings.Fields(path))
+		if len(advice) > 0 {
+			advice = append(advice, " ")
+		}
+
+		advice = append(advice, cmd.Short, ": ", diag.Slipway(path).Flags("--help"), ".")
+	}
+
+	return advice
+}
+
 // subcommandsOnly makes cmd a command group. Without a subcommand, it shows its help. An unknown subcommand causes an error that suggests
 // similar names.
 func subcommandsOnly(cmd *cobra.Command) {
@@ -112,6 +134,8 @@ func subcommandsOnly(cmd *cobra.Command) {
 			d = d.WithNext(advice)
 		} else if right := inAnotherGroup[commandName(cmd)+" "+args[0]]; right != "" {
 			d = d.WithNext("Use ", diag.Slipway(right), ", which takes a run or a rollout.")
+		} else if advice := describeGuessed(cmd.Root(), args[0]); advice != nil && !cmd.HasParent() {
+			d = d.WithNext(advice...)
 		} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			d.Next = "Did you mean " + strings.Join(near, " or ") + "?"
 		}

@@ -222,12 +222,14 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 			runID = regexp.MustCompile(`\d{8}T\w+-\w+`).FindString(x.Stdout())
 		}
 	}
-	delete(unseen, "check")     // this document needs CloudFormation, so package everyday checks it
-	delete(unseen, "log")       // the sandbox has no logs, so the tests of the command check this document
-	delete(unseen, "reviewed")  // this document needs a control plane, so the approval test checks it
-	delete(unseen, "freeze")    // this document needs a control plane, so the test of a caller's freeze checks it
-	delete(unseen, "setup")     // this document needs AWS, so the test of teams on an emulator checks it
-	delete(unseen, "onboarded") // this document needs AWS, so the onboard tests check it
+	delete(unseen, "check")      // this document needs CloudFormation, so package everyday checks it
+	delete(unseen, "log")        // the sandbox has no logs, so the tests of the command check this document
+	delete(unseen, "invocation") // the sandbox runs no code, so the tests of the command check this document
+	delete(unseen, "variables")  // the tests of exec check this document
+	delete(unseen, "reviewed")   // this document needs a control plane, so the approval test checks it
+	delete(unseen, "freeze")     // this document needs a control plane, so the test of a caller's freeze checks it
+	delete(unseen, "setup")      // this document needs AWS, so the test of teams on an emulator checks it
+	delete(unseen, "onboarded")  // this document needs AWS, so the onboard tests check it
 	for name, list := range map[string][]string{
 		"console": {firstOutputOf(t, "console", "--no-open", "--json")}, "outputs": {p.File("outputs.json").Text}, "event": strings.Split(strings.TrimSpace(p.File("events.jsonl").Text), "\n"),
 	} {

@@ -114,7 +114,8 @@ func (s *setup) planAccounts(ctx context.Context) (err error) {
 
 // planPolicy compares the stored policy with the one that the file gives, and refuses what would strand a stack or admit too much.
 func (s *setup) planPolicy(ctx context.Context) error {
-	before, found := admission.Closed(), diag.Diagnostics{}
+	var found diag.Diagnostics
+	before := admission.Closed()
 	if s.stored.exists {
 		before, found = policyfile.Check(s.stored.body, policyfile.Target{})
 	}
@@ -165,7 +166,8 @@ func (s *setup) expectingRoles(d policyfile.Directory) policyfile.Directory {
 
 		id, err = lookup(ctx, kind, name)
 		if awscall.Code(err) == "NoSuchEntity" && kind == "role" && ours[name] {
-			id, err = fmt.Sprint("AROANEW", len(ids)), nil
+			id = fmt.Sprint("AROANEW", len(ids))
+			err = nil
 		}
 		if err == nil {
 			ids[kind+name] = id

@@ -32,8 +32,8 @@ func (p loggingPlane) Capabilities() plane.Capabilities {
 	can := p.Plane.Capabilities()
 	can.FunctionLogs = func(addrs.StackRef) functionlogs.Reader {
 		*p.readers++
-		return func(_ context.Context, group string, since time.Time) ([]functionlogs.Event, bool, error) {
-			return []functionlogs.Event{{ID: "1", Time: since, Message: "hello from " + group + "\n"}}, false, nil
+		return func(_ context.Context, q functionlogs.Query) ([]functionlogs.Event, bool, error) {
+			return []functionlogs.Event{{ID: "1", Time: q.Since, Message: "hello from " + q.Group + "\n"}}, false, nil
 		}
 	}
 	return can
@@ -99,7 +99,7 @@ func TestAnIdleWatchOutlastsItsLogin(t *testing.T) {
 	inv := newInvocation(&Environment{Streams: &views.Streams{Err: views.Stream{Writer: &errs}}, Clock: clock.Real{}})
 	inv.global.login.end = func(err error) { t.Errorf("the watch has ended: %v", err) }
 	polled := make(chan struct{})
-	read := func(context.Context, string, time.Time) ([]functionlogs.Event, bool, error) {
+	read := func(context.Context, functionlogs.Query) ([]functionlogs.Event, bool, error) {
 		defer close(polled)
 		err := endedLogin{errors.New("expired")}
 		inv.global.login.ended(err)

@@ -25,6 +25,8 @@ type Input struct {
 	Changes []diff.Change
 	// Dependencies lists the dependencies of every resource in the template. It is diff.Result.Dependencies.
 	Dependencies map[string][]string
+	// NotAwaited lists those of a resource's dependencies that its create does not wait for. They still order deletions.
+	NotAwaited map[string][]string
 	// Record is the stack's state, or nil if the stack is not deployed.
 	Record *state.Record
 	// DeleteEdges are ordering constraints for deletions, in addition to the dependencies in the state. They come from template.DeleteEdges.
@@ -145,7 +147,9 @@ func dependencies(in Input) *graph.Graph {
 	}
 	for _, id := range ids {
 		for _, d := range in.Dependencies[id] {
-			g.AddEdge(d, id)
+			if !slices.Contains(in.NotAwaited[id], d) {
+				g.AddEdge(d, id)
+			}
 		}
 	}
 	return g

@@ -18,11 +18,7 @@ func (t *Template) Live(id string, conditions map[string]bool) bool {
 // role. A dependency on a resource whose condition is false is dropped. A self-reference is kept, so that it is reported as a cycle.
 //
 // If the template's Fn::ForEach loops have not been expanded, the result lacks their resources. Validate rejects such a template.
-func Dependencies(t *Template, conditions map[string]bool, options ...DependencyOption) map[string][]Reference {
-	var o dependencyOptions
-	for _, set := range options {
-		set(&o)
-	}
+func Dependencies(t *Template, conditions map[string]bool) map[string][]Reference {
 	out := make(map[string][]Reference, len(t.Resources))
 	for _, id := range t.Order {
 		if !t.Live(id, conditions) {
@@ -34,41 +30,9 @@ func Dependencies(t *Template, conditions map[string]bool, options ...Dependency
 				edges = append(edges, ref)
 			}
 		}
-		if o.relaxVPCRoutes {
-			edges = t.withoutRoutes(id, edges)
-		}
 		out[id] = edges
 	}
 	addHandlerPolicies(t, out)
-	return out
-}
-
-// DependencyOption is an option of Dependencies.
-type DependencyOption func(*dependencyOptions)
-
-type dependencyOptions struct{ relaxVPCRoutes bool }
-
-// RelaxVPCRoutes makes IAM roles, policies and Lambda functions ignore DependsOn entries that point to routes or route table associations.
-// The CDK adds such entries to every resource in a VPC, so that nothing runs before the network is reachable. But these three kinds of
-// resource don't use the network while they are created, and waiting for a NAT gateway takes minutes.
-//
-// If the resource also refers to the route, for example with Ref, the dependency is kept. cdkd, another CDK deploy tool, does not keep it.
-func RelaxVPCRoutes() DependencyOption {
-	return func(o *dependencyOptions) { o.relaxVPCRoutes = true }
-}
-
-// withoutRoutes returns the dependencies of a resource without those that RelaxVPCRoutes drops.
-func (t *Template) withoutRoutes(id string, edges []Reference) []Reference {
-	if !resourcetype.Of(t.Resources[id].Type).Network.CreatedWithoutRoutes {
-		return edges
-	}
-	var out []Reference
-	for _, e := range edges {
-		typ := t.Resources[e.Target].Type
-		if e.Kind != RefDependsOn || !resourcetype.Of(typ).Network.Routes {
-			out = append(out, e)
-		}
-	}
 	return out
 }
 
@@ -147,10 +111,10 @@ func refersTo(edges []Reference, target string) bool {
 	return slices.ContainsFunc(edges, func(e Reference) bool { return e.Target == target })
 }
 
-// closure returns the transitive dependencies of a resource.
-func closure(edges map[string][]Reference, from string) map[string]bool {
+// closure returns the transitive dependencies of some resources.
+func closure(edges map[string][]Reference, from ...string) map[string]bool {
 	seen := map[string]bool{}
-	stack := []string{from}
+	stack := slices.Clone(from)
 	for len(stack) > 0 {
 		id := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]

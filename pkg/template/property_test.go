@@ -147,11 +147,7 @@ func TestNoEdgeIsLostWhenLogicalIDsAreRenamed(t *testing.T) {
 func TestEveryOrderRespectsEveryEdge(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		tmpl := parseDrawn(t, drawTemplate(t))
-		var options []template.DependencyOption
-		if rapid.Bool().Draw(t, "relaxed") {
-			options = append(options, template.RelaxVPCRoutes())
-		}
-		edges := template.Dependencies(tmpl, map[string]bool{"C": rapid.Bool().Draw(t, "C")}, options...)
+		edges := template.Dependencies(tmpl, map[string]bool{"C": rapid.Bool().Draw(t, "C")})
 		g := graphOf(edges)
 		order, err := g.TopologicalOrder()
 		if err != nil {

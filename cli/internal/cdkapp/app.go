@@ -28,8 +28,6 @@ type App struct {
 	Clock   clock.Clock
 	// Verbose is true with --verbose, and JSON is true if the command prints a JSON document.
 	Verbose, JSON bool
-	// AtPrompt is true if an interactive shell has started the command, instead of a script.
-	AtPrompt bool
 	// Account and Region are the app's defaults. If one is empty, the Plane supplies it.
 	Account, Region string
 	// TemplateStack names the stack if the app is a template file. If it is empty, the file names the stack.
@@ -135,6 +133,7 @@ func (app *App) lockAssembly(ctx context.Context, opts synth.Options, ready, lea
 // synthOptions returns the options for running the app without showing its output.
 func (app *App) synthOptions(ctx context.Context, plane Plane, a Flags) (opts synth.Options, err error) {
 	opts = synth.Options{App: a.App, Output: a.Output, Account: app.Account, Region: app.Region, Env: a.environment(), Needed: a.Needed}
+	opts.Patterns, opts.BundlesAll = a.Patterns, a.bundlesAll || a.Output != ""
 	opts.StackName = app.TemplateStack
 	a.InPreview(a.Preview)
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
@@ -192,7 +191,7 @@ func (app *App) Inspect(ctx context.Context, plane Plane, a Flags, bundles bool,
 	}
 	defer os.RemoveAll(opts.Output)
 	if !bundles {
-		opts.Needed = noStacks
+		opts.Needed, opts.BundlesAll = noStacks, false
 	}
 	defer app.Streams.Waiting("Running the app to find its stacks", app.Clock)()
 	asm, err := synth.Run(ctx, opts)

@@ -28,8 +28,11 @@ type Flags struct {
 	LeavesAssembly bool
 	// noFindings turns off the CDK's built-in validator, unless the user turns it on with a flag or CDK_VALIDATION.
 	noFindings bool
-	// Needed selects the stacks whose assets must be bundled; see synth.Options.Needed.
-	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
+	// Needed selects the stacks that must be complete, and Patterns are the user's names for them; see synth.Options.
+	Needed   func(*assembly.Assembly) ([]*assembly.Stack, error)
+	Patterns []string
+	// bundlesAll is true if the command leaves all assets for a later one, although it needs none.
+	bundlesAll bool
 	// Meanwhile is an optional function that runs concurrently with the app.
 	Meanwhile func(context.Context) error
 }
@@ -63,17 +66,14 @@ func (a Flags) WithoutFindings() Flags {
 // noStacks selects no stacks for bundling. A command that needs no assets uses it as synth.Options.Needed.
 func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
 
-// MayLeavePartial reports whether the command may skip the bundling of assets, which leaves a cloud assembly that can't be deployed. That
-// is allowed for the watch command and at an interactive prompt, unless --output is given. It is unsafe in a script, whose next command may
-// try to deploy the assembly.
-func (app *App) MayLeavePartial(a Flags) bool {
-	return a.Output == "" && (app.Watched() || app.AtPrompt && app.Streams.InTerminal)
+// ForDestroy returns the flags with which destroy runs the app.
+func (a Flags) ForDestroy() Flags {
+	a.Needed = noStacks
+	return a.WithoutFindings()
 }
 
-// ForDestroy returns the flags with which destroy runs the app.
-func (app *App) ForDestroy(a Flags) Flags {
-	if app.MayLeavePartial(a) {
-		a.Needed = noStacks
-	}
-	return a.WithoutFindings()
+// ForList returns the flags with which list runs the app.
+func (a Flags) ForList() Flags {
+	a.bundlesAll = true
+	return a.ForDestroy()
 }

@@ -113,7 +113,7 @@ func logGroupOf(ctx context.Context, cfg aws.Config, function string) (group str
 // logOfFailure returns the lines of the invocation that has failed.
 func logOfFailure(ctx context.Context, read functionlogs.Reader, group string, lead diagnosis.Lead) failureLog {
 	title := "the log " + group
-	events, complete, err := eventsBetween(ctx, read, group, lead.From, lead.To)
+	events, complete, err := eventsBetween(ctx, read, functionlogs.Query{Group: group, Since: lead.From}, lead.To)
 	if err != nil {
 		// Lambda creates a function's log group with its first lines.
 		return failureLog{Evidence: unavailable(title, readAction, err), hopeless: awscall.Code(err) != "ResourceNotFoundException"}
@@ -128,7 +128,7 @@ func logOfFailure(ctx context.Context, read functionlogs.Reader, group string, l
 // endOfStream returns the last lines that a log stream has got in a period.
 func endOfStream(ctx context.Context, read functionlogs.Reader, group, stream string, from, to time.Time) diagnosis.Evidence {
 	title := "the log " + group + ", stream " + stream
-	events, complete, err := eventsBetween(ctx, read, group+functionlogs.StreamSeparator+stream, from, to)
+	events, complete, err := eventsBetween(ctx, read, functionlogs.Query{Group: group, Stream: stream, Since: from}, to)
 	if err != nil {
 		return unavailable(title, readAction, err)
 	}
@@ -140,10 +140,10 @@ func endOfStream(ctx context.Context, read functionlogs.Reader, group, stream st
 }
 
 // eventsBetween returns the events of a log group or stream in a period, which it widens by slack. complete is false if there are too many.
-func eventsBetween(ctx context.Context, read functionlogs.Reader, source string, from, to time.Time) (events []functionlogs.Event, complete bool, err error) {
-	since := from.Add(-slack)
+func eventsBetween(ctx context.Context, read functionlogs.Reader, q functionlogs.Query, to time.Time) (events []functionlogs.Event, complete bool, err error) {
+	q.Since = q.Since.Add(-slack)
 	for range maxReads {
-		page, more, err := read(ctx, source, since)
+		page, more, err := read(ctx, q)
 		if err != nil {
 			return nil, false, err
 		}
@@ -153,8 +153,8 @@ func eventsBetween(ctx context.Context, read functionlogs.Reader, source string,
 		if !more {
 			return append(events, page...), true, nil
 		}
-		since = page[len(page)-1].Time // The next read returns the events of that time again.
-		events = append(events, slices.DeleteFunc(page, func(e functionlogs.Event) bool { return !e.Time.Before(since) })...)
+		q.Since = page[len(page)-1].Time // The next read returns the events of that time again.
+		events = append(events, slices.DeleteFunc(page, func(e functionlogs.Event) bool { return !e.Time.Before(q.Since) })...)
 	}
 	return events, false, nil
 }

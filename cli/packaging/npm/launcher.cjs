@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // The command `slipway` of the npm package. It runs the program from the package for this platform, and gives it the arguments, the
-// terminal and the signals. cli/command/launcher.go reads the variables that it sets.
+// terminal and the signals. cli/command/launcher.go reads the variable that it sets.
 "use strict";
 
 const { spawn } = require("node:child_process");
@@ -44,21 +44,6 @@ function missing(name) {
   Run \`make npm TARGETS=${targets.join(",")}\` in a clone of Slipway, and install all of its files again.`;
 }
 
-/** Returns the ID of the process that the user's shell has started for this command, which is npx or the launcher. */
-function commandProcess() {
-  const { npm_lifecycle_event: event, npm_lifecycle_script: script = "" } = process.env;
-  if (event !== "npx" || !/^["']?slipway["']?$/.test(script)) {
-    return process.pid;
-  }
-  // npx runs `sh -c slipway`. Most shells replace themselves with the command, but Debian's stays in between.
-  try {
-    const shell = /^\d+ \(sh\) \S (\d+) /.exec(readFileSync(`/proc/${process.ppid}/stat`, "utf8"));
-    return shell ? Number(shell[1]) : process.ppid;
-  } catch {
-    return process.ppid;
-  }
-}
-
 /** @param {string} message */
 function fail(message) {
   console.error(`Error: ${message}`);
@@ -75,7 +60,6 @@ function main() {
   const plane = installed("@slipway-cdk/control-plane");
   const env = {
     ...process.env,
-    SLIPWAY_LAUNCHER_PID: String(commandProcess()),
     SLIPWAY_LAUNCHER_ASSEMBLY: plane ? join(plane, "assembly") : "",
   };
 

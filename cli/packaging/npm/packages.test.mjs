@@ -111,21 +111,6 @@ test("the program learns where the control plane is", async () => {
   assert.equal(await run(root, launcherOf(app), 'cat "$SLIPWAY_LAUNCHER_ASSEMBLY/manifest.json"'), "the manifest");
 });
 
-test("the program learns which process the user has started", async () => {
-  const script = "echo $SLIPWAY_LAUNCHER_PID";
-  const commands = [
-    { line: [launcherOf(app), script], alone: true },
-    { line: ["npx", "--no-install", "slipway", script], alone: true },
-    { line: ["npx", "--no-install", "-c", `slipway '${script}' && true`], alone: false },
-  ];
-  for (const { line, alone } of commands) {
-    const command = spawn(line[0], line.slice(1), { cwd: app, env });
-    const pid = Number(await text(command.stdout));
-    assert.ok(pid > 0);
-    assert.equal(pid === command.pid, alone, line.join(" "));
-  }
-});
-
 for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"])) {
   test(`the launcher passes on ${signal}, and waits for the program`, async () => {
     // The program ends itself if no signal comes.

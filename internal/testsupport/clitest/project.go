@@ -63,7 +63,8 @@ func (p Project) Begin(args ...string) *Process {
 		p.Fatal(err)
 	}
 	if !slices.Contains(args, "--local=false") {
-		args = append(args, "--local")
+		end := slices.Index(append(slices.Clip(args), "--"), "--")
+		args = slices.Insert(slices.Clone(args), end, "--local")
 	}
 	x := &Process{Project: p, Cmd: exec.Command(cmp.Or(os.Getenv("SLIPWAY_TEST_RELEASE"), exe), args...), done: make(chan struct{})}
 	x.wrote = sync.NewCond(&x.mu)

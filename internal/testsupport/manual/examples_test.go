@@ -1,8 +1,11 @@
 package manual
 
 import (
+	"encoding/json"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,8 +22,11 @@ func TestTheManualShowsTheDeployWorkflowUnchanged(t *testing.T) {
 }
 
 func TestTheGuidesForTeamsQuoteTheExamplePolicy(t *testing.T) {
-	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	policy := words(teamsexample.Policy(t))
+	var policy struct{ Rules []any }
+	if err := json.Unmarshal([]byte(teamsexample.Policy(t)), &policy); err != nil {
+		t.Fatal(err)
+	}
+
 	rule := regexp.MustCompile("```json\n([^`]*\"principals\"[^`]*)```")
 	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "inboxes.md"} {
 		shown := rule.FindAllStringSubmatch(read(t, filepath.Join(root, "docs/control-plane", page)), -1)
@@ -28,7 +34,12 @@ func TestTheGuidesForTeamsQuoteTheExamplePolicy(t *testing.T) {
 			t.Errorf("%s shows no rule", page)
 		}
 		for _, block := range shown {
-			if !strings.Contains(policy, words(block[1])) {
+			var quoted any
+			if err := json.Unmarshal([]byte(block[1]), &quoted); err != nil {
+				t.Fatalf("%s: %v", page, err)
+			}
+
+			if !slices.ContainsFunc(policy.Rules, func(r any) bool { return reflect.DeepEqual(r, quoted) }) {
 				t.Errorf("%s shows a rule that the example lacks:\n%s", page, block[1])
 			}
 		}

@@ -77,6 +77,7 @@ type Stack struct {
 	// assets.
 	unbundled []string
 	// unsupported has an error for each thing in a newer manifest that a deploy of the stack needs, and that this package does not know.
+	// Assembly.Confine adds why the stack is not complete.
 	unsupported diag.Diagnostics
 }
 

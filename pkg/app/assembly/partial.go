@@ -8,7 +8,7 @@ import (
 )
 
 // ReadPartial is like Read, but accepts an assembly in which the app has skipped asset bundling for some stacks. It leaves out the assets
-// that were not bundled. Before deploying stacks from the result, check them with [Assembly.Bundled].
+// that were not bundled. It also accepts equal names. Before deploying stacks from the result, call [Assembly.Confine].
 func ReadPartial(dir string) (*Assembly, error) {
 	root, err := filepath.Abs(dir)
 	if err != nil {

@@ -37,7 +37,7 @@ func read(root string, from files, partial bool) (*Assembly, error) {
 	r.findMoves()
 	r.report.addTo(r.asm.Stacks)
 	r.link()
-	if err := r.unique(); err != nil {
+	if err := unique(r.asm.Stacks); err != nil && !partial {
 		return nil, err
 	}
 	stacks, err := order(r.asm.Stacks)
@@ -289,10 +289,10 @@ func (s *Stack) addDependency(to *Stack) {
 }
 
 // unique rejects two stacks with the same name in the same environment.
-func (r *reader) unique() error {
+func unique(stacks []*Stack) error {
 	type key struct{ name, env string }
 	seen := map[key]*Stack{}
-	for _, s := range r.asm.Stacks {
+	for _, s := range stacks {
 		k := key{s.Name, s.Env()}
 		if other := seen[k]; other != nil {
 			return diag.Diagnostics{{

@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/app/lookup"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
@@ -73,9 +74,13 @@ type Options struct {
 	Lookup Lookup
 	// NoLookups makes it an error if the app requests context that it was not given.
 	NoLookups bool
-	// Needed selects the stacks whose assets the caller needs. The CDK app may then skip bundling for the other stacks. That leaves an
-	// incomplete cloud assembly on disk, which a later call of assembly.Read would reject. If Needed is nil, all assets are bundled.
+	// Needed selects the stacks that the caller needs. Other stacks than those and their dependencies may then lack context, have equal
+	// names, and have assets that are not bundled. A later call of assembly.Read would reject that. If Needed is nil, all stacks count.
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
+	// Patterns are the user's names for the needed stacks. They say what to bundle if there is no earlier assembly.
+	Patterns []string
+	// BundlesAll bundles the assets of all stacks despite Needed.
+	BundlesAll bool
 	// Standby keeps the app's next process ready between calls of Run. It may be nil.
 	Standby *Standby
 }
@@ -99,7 +104,7 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 	}
 	if dir, ok := s.existingAssembly(); ok {
 		s.noticeMissingMoves(dir)
-		return readExistingAssembly(ctx, dir)
+		return s.readExistingAssembly(ctx, dir)
 	}
 	if err := s.dropMoves(); err != nil {
 		return nil, err
@@ -123,41 +128,66 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 		}
 	}
 	s.limitBundling()
+	return s.runUntilComplete(ctx)
+}
+
+// runUntilComplete runs the app until the stacks that the caller needs have their context and their assets.
+func (s *session) runUntilComplete(ctx context.Context) (*assembly.Assembly, error) {
 	var before map[string]bool
 	var failures []failure
+
 	for {
 		asm, err := s.runOnce(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if len(asm.Missing) == 0 {
-			if s.hasNeeded(asm) {
-				if opts.Standby != nil {
-					opts.Standby.bundles.Sweep()
-				}
-				return asm, nil
+
+		// If the app requests the same lookups as last time, running it again would not help.
+		missing := keys(asm.Missing)
+		if len(missing) > 0 && !s.opts.NoLookups && !maps.Equal(before, missing) {
+			before = missing
+			if failures, err = s.lookUp(ctx, asm.Missing); err != nil {
+				return nil, err
 			}
-			s.context.bundled = nil
+
 			continue
 		}
-		missing := keys(asm.Missing)
-		if opts.NoLookups {
-			return nil, diag.Diagnostics{{
-				Severity: diag.Error,
-				Code:     "context_missing",
-				Summary:  "the app needs context that " + contextFile + " lacks, and lookups are turned off",
-				Detail:   strings.Join(slices.Sorted(maps.Keys(missing)), ", "),
-			}}.WithNext("Run ", diag.Slipway("synth").Flags("--lookups"), " with credentials for the account, and commit ", contextFile, ".")
+
+		if len(missing) > 0 && s.lacksNeededContext(asm) {
+			return nil, s.missingContext(missing, failures)
 		}
-		// If the app requests the same lookups as last time, running it again would not help.
-		if before != nil && maps.Equal(before, missing) {
-			return nil, noProgress(missing, failures)
+
+		if s.widenBundling(asm) {
+			continue
 		}
-		before = missing
-		if failures, err = s.lookUp(ctx, asm.Missing); err != nil {
-			return nil, err
+
+		if len(missing) > 0 && s.opts.Notice != nil {
+			s.opts.Notice("The app lacks context that this command does not need: " + texts.FirstFew(slices.Sorted(maps.Keys(missing)), namedLookups) + ".")
 		}
+
+		if s.opts.Standby != nil {
+			s.opts.Standby.bundles.Sweep()
+		}
+
+		return s.confined(asm)
 	}
+}
+
+// namedLookups is the number of lookups that a notice names.
+const namedLookups = 3
+
+// missingContext returns the error for lookups that have failed, or that are turned off.
+func (s *session) missingContext(missing map[string]bool, failures []failure) error {
+	if !s.opts.NoLookups {
+		return noProgress(missing, failures)
+	}
+
+	return diag.Diagnostics{{
+		Severity: diag.Error,
+		Code:     "context_missing",
+		Summary:  "the app needs context that " + contextFile + " lacks, and lookups are turned off",
+		Detail:   strings.Join(slices.Sorted(maps.Keys(missing)), ", "),
+	}}.WithNext("Run ", diag.Slipway("synth").Flags("--lookups"), " with credentials for the account, and commit ", contextFile, ".")
 }
 
 // session is the state of one call of Run: the options with their defaults, and the context that is known so far.
@@ -169,6 +199,8 @@ type session struct {
 	env     environ
 	region  string
 	context *contextFiles
+	// widened is true once the app has run again to bundle more stacks.
+	widened bool
 }
 
 func newSession(opts Options) (*session, error) {
@@ -232,15 +264,12 @@ func (s *session) existingAssembly() (string, bool) {
 
 // readExistingAssembly reads a cloud assembly that was synthesized earlier. It rejects one that still needs context lookups. The templates
 // of such an assembly contain dummy values, and there is no app that could be run again to replace them.
-func readExistingAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
-	asm, err := readAssembly(ctx, dir, assembly.Read)
+func (s *session) readExistingAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
+	asm, err := readAssembly(ctx, dir, s.reader())
 	if err != nil {
 		return nil, err
 	}
-	if err := asm.CheckContext(); err != nil {
-		return nil, err
-	}
-	return asm, nil
+	return s.confined(asm)
 }
 
 // runOnce runs the app with the context known so far and reads what it wrote.
@@ -272,10 +301,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 	if err := s.copyMoves(); err != nil {
 		return nil, err
 	}
-	if s.context.bundled != nil {
-		return readAssembly(ctx, s.outDir, assembly.ReadPartial)
-	}
-	return readAssembly(ctx, s.outDir, assembly.Read)
+	return readAssembly(ctx, s.outDir, s.reader())
 }
 
 // readAssembly reads an assembly with the given function, and returns early if ctx is done.

@@ -69,6 +69,65 @@ printf ';' >> log
 echo '{"version": "55.0.0", "artifacts": {'"$all"'}}' > "$CDK_OUTDIR/manifest.json"
 `
 
+func only(pattern string) func(*assembly.Assembly) ([]*assembly.Stack, error) {
+	return func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+		stacks, _, err := assembly.Select(asm, []string{pattern}, assembly.SelectOptions{Exclusively: true})
+		return stacks, err
+	}
+}
+
+func TestAFreshCheckoutBundlesTheNamedStacks(t *testing.T) {
+	for _, c := range []struct{ pattern, needs, want string }{
+		{"A", "NEEDS=", "A;"},
+		{"A", `NEEDS=,"B"`, "A;AB;"},
+		{"A's name", "NEEDS=", ";A;"},
+	} {
+		dir, opts := project(t, bundlingScript, nil)
+		opts.Needed, opts.Patterns = only("A"), []string{c.pattern}
+		opts.Env = append(opts.Env, c.needs)
+
+		if _, err := Run(t.Context(), opts); err != nil {
+			t.Fatal(err)
+		}
+
+		if got := read(t, dir, "log"); got != c.want {
+			t.Errorf("%+v: the app bundled %q", c, got)
+		}
+	}
+}
+
+// flawedScript writes an app whose stack Prod lacks a lookup, and whose stacks Blue and Green have one name. Copy has Prod's dummy value.
+const flawedScript = `
+mkdir -p "$CDK_OUTDIR"
+echo '{"Resources": {}}' > "$CDK_OUTDIR/plain.json"
+echo '{"Description": "dummy-value-for-/size", "Resources": {}}' > "$CDK_OUTDIR/dummy.json"
+stack() {
+	echo '"'$1'": {"type": "aws:cloudformation:stack", "environment": "aws://'$2'/eu-west-1", "properties": {"stackName": "'$3'", "templateFile": "'$4'.json"}}'
+}
+dev=111111111111
+echo '{"version": "55.0.0", "missing": [{"key": "size", "provider": "ssm", "props": {"account": "222222222222", "region": "eu-west-1"}}], "artifacts": {' \
+	"$(stack Dev $dev Dev plain), $(stack Prod 222222222222 Prod plain), $(stack Copy $dev Copy dummy)," \
+	"$(stack Blue $dev api plain), $(stack Green $dev api plain)}}" > "$CDK_OUTDIR/manifest.json"
+`
+
+func TestALookupOrAnEqualNameStopsOnlyTheStacksThatItConcerns(t *testing.T) {
+	for pattern, isRefused := range map[string]bool{"Dev": false, "Blue": false, "Prod": true, "Copy": true, "[BG]*": true} {
+		_, opts := project(t, flawedScript, nil)
+		opts.Needed = only(pattern)
+
+		for _, opts.App = range []string{opts.App, DefaultOutput} {
+			asm, err := Run(t.Context(), opts)
+			if (err != nil) != isRefused {
+				t.Fatalf("%s with the app %q: got %v", pattern, opts.App, err)
+			}
+
+			if err == nil && assembly.Supported(asm.Stacks) == nil {
+				t.Errorf("%s: the stacks with dummy values could be deployed too", pattern)
+			}
+		}
+	}
+}
+
 func TestOnlyTheNeededStacksAreBundled(t *testing.T) {
 	for name, c := range map[string]struct{ edit, want string }{
 		"an independent stack":     {"NEEDS=", "AB;A;"},
@@ -76,10 +135,7 @@ func TestOnlyTheNeededStacksAreBundled(t *testing.T) {
 		"the other stack's object": {"MENTIONS=hashB.zip", "AB;A;AB;"},
 	} {
 		dir, opts := project(t, bundlingScript, nil)
-		opts.Needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-			stacks, _, err := assembly.Select(asm, []string{"A"}, assembly.SelectOptions{Exclusively: true})
-			return stacks, err
-		}
+		opts.Needed = only("A")
 		for range 2 {
 			if _, err := Run(t.Context(), opts); err != nil {
 				t.Fatal(err)
@@ -90,6 +146,10 @@ func TestOnlyTheNeededStacksAreBundled(t *testing.T) {
 			t.Errorf("%s: the app bundled %q, want %q", name, got, c.want)
 		}
 		opts.App = DefaultOutput
+		if _, err := Run(t.Context(), opts); err != nil {
+			t.Errorf("%s: reading the assembly for the same stack: %v", name, err)
+		}
+		opts.Needed = only("B")
 		if _, err := Run(t.Context(), opts); (err == nil) != strings.HasSuffix(c.want, "AB;") {
 			t.Errorf("%s: reading the assembly returned %v, want an error only for a partial one", name, err)
 		}

@@ -51,6 +51,8 @@ type Builder struct {
 	mu sync.Mutex
 	// loggedIn is the set of registries that the builder has been logged in to.
 	loggedIn map[string]bool
+	// builds has a lock for each local tag. Its channel is full while the image is built.
+	builds map[string]chan struct{}
 }
 
 // NoBuilder is the error for a builder that is not available.
@@ -146,7 +148,14 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, settings assembly
 			more = append(more, "--output=type=docker,dest="+archive)
 		}
 	} else {
-		err := b.run(ctx, cmp.Or(b.Answer, queryTimeout), "inspect", tag)
+		// Another place that needs the image waits here, and then finds it.
+		unlock, err := b.lockTag(ctx, tag)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+
+		err = b.run(ctx, cmp.Or(b.Answer, queryTimeout), "inspect", tag)
 		var exit *exec.ExitError
 		switch {
 		case err == nil:
@@ -166,6 +175,25 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, settings assembly
 		}
 	}
 	return err
+}
+
+func (b *Builder) lockTag(ctx context.Context, tag string) (unlock func(), err error) {
+	b.mu.Lock()
+	if b.builds == nil {
+		b.builds = map[string]chan struct{}{}
+	}
+	if b.builds[tag] == nil {
+		b.builds[tag] = make(chan struct{}, 1)
+	}
+	lock := b.builds[tag]
+	b.mu.Unlock()
+
+	select {
+	case lock <- struct{}{}:
+		return func() { <-lock }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // checkDirectory reports a missing Dockerfile before the build, because each builder words that error differently.

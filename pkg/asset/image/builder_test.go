@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -56,6 +57,11 @@ func runFakeBuilder(log, do string) int {
 	defer f.Close()
 	fmt.Fprintln(f, string(line))
 	switch verb := os.Args[1]; {
+	case verb == "inspect" && do == "remember":
+		if earlier, _ := os.ReadFile(log); !strings.Contains(string(earlier), `"build"`) {
+			time.Sleep(100 * time.Millisecond) // A concurrent call would find no image either.
+			return 1
+		}
 	case verb == "inspect" && !strings.HasSuffix(os.Args[2], "-cached"):
 		return 1
 	case verb == "build" && do == "fail":
@@ -299,6 +305,29 @@ func TestABuildEndsWithItsContext(t *testing.T) {
 type writer func([]byte)
 
 func (w writer) Write(p []byte) (int, error) { w(p); return len(p), nil }
+
+func TestAnImageThatSeveralPlacesNeedIsBuiltOnce(t *testing.T) {
+	b, calls := builder(t, "remember")
+	asset := builds(t, "everything")
+
+	var places sync.WaitGroup
+	for range 3 {
+		places.Go(func() {
+			built, err := b.Image(t.Context(), asset)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+
+			built.Close()
+		})
+	}
+	places.Wait()
+
+	if built := slices.DeleteFunc(calls(), func(c call) bool { return c.Args[0] != "build" }); len(built) != 1 {
+		t.Errorf("the image was built %d times", len(built))
+	}
+}
 
 func TestABuilderIsLoggedInOnce(t *testing.T) {
 	b, calls := builder(t, "")

@@ -57,6 +57,7 @@ type Given struct {
 	request.Options
 
 	NoWait, FullWait        bool
+	RelaxRoutes             bool
 	ViaCloudControl, ViaSDK []string
 	// TagPairs have the form KEY=VALUE.
 	TagPairs    []string

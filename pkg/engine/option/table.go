@@ -98,7 +98,10 @@ var Table = []Option{
 	},
 	{
 		Key: "relaxVpcRoutes", ChangesPlan: true, Step: "relaxVpcRoutes", Harmless: asTemplate,
-		Flags: []Flag{{Name: "relax-vpc-routes", Commands: planning, Usage: "create functions and roles without waiting for VPC routes that only DependsOn names"}},
+		Flags: []Flag{{
+			Name: "relax-vpc-routes", Commands: planning, Default: true, Into: func(g *Given) any { return &g.RelaxRoutes },
+			Usage: "create new functions and roles without waiting for the routes of their VPC",
+		}},
 	},
 	{
 		Key: "noCfnFallback", ChangesPlan: true, Step: "noCfnFallback", Harmless: doesLess,

@@ -44,8 +44,9 @@ type Options struct {
 	DisableValidation bool `json:"disableValidation,omitempty"`
 	// ResendReferences updates the resources whose dynamic references still name a resource that the deploy would delete.
 	ResendReferences bool `json:"resendReferences,omitempty"`
-	// RelaxVPCRoutes drops the DependsOn edges from functions and roles to routes, which the CDK adds as a precaution.
-	RelaxVPCRoutes bool `json:"relaxVpcRoutes,omitempty"`
+	// RelaxVPCRoutes is false if new functions and roles wait for the routes of their VPC, on which the CDK makes them depend. The default
+	// is true.
+	RelaxVPCRoutes *bool `json:"relaxVpcRoutes,omitempty"`
 	// RemoveProtection lets a destroy ignore a stack's termination protection.
 	RemoveProtection bool `json:"removeProtection,omitempty"`
 	// RemoveDeletionProtection lets a destroy turn off the deletion protection of the resources that it deletes.

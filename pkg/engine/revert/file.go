@@ -74,7 +74,7 @@ func (f *File) KeepAssets(names []string) {
 func withLasting(o, version request.Options) request.Options {
 	o.DisableValidation = o.DisableValidation || version.DisableValidation
 	o.ResendReferences = o.ResendReferences || version.ResendReferences
-	o.RelaxVPCRoutes = o.RelaxVPCRoutes || version.RelaxVPCRoutes
+	o.RelaxVPCRoutes = cmp.Or(o.RelaxVPCRoutes, version.RelaxVPCRoutes)
 	o.NoCloudFormation = o.NoCloudFormation || version.NoCloudFormation
 	o.CloudControl = collections.SortUnique(slices.Concat(o.CloudControl, version.CloudControl))
 	o.CloudFormation = collections.SortUnique(slices.Concat(o.CloudFormation, version.CloudFormation))

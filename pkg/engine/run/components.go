@@ -117,7 +117,7 @@ func (e *Engine) stateWriter() workingstate.Writer {
 
 // closer writes the last files of runs and determines their results.
 func (e *Engine) closer() ending.Closer {
-	return ending.Closer{Writer: e.stateWriter(), Sealing: e.secrets(), Journal: e.journal(), Reports: e.Reports}
+	return ending.Closer{Writer: e.stateWriter(), Sealing: e.secrets(), Journal: e.journal(), Reports: e.Reports, Events: e.events()}
 }
 
 // executor executes operations.

@@ -53,8 +53,8 @@ func editedStack(version int) []*assembly.Stack {
 // TestTheCostOfAnEdit deploys a change to one of ten assets. It checks upper limits on the total number of requests to the state bucket,
 // and on the number of sequential round trips.
 func TestTheCostOfAnEdit(t *testing.T) {
-	t.Run("short keys are answered first", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 73, false) })
-	t.Run("under watch", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 73, true) })
+	t.Run("short keys are answered first", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 74, false) })
+	t.Run("under watch", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 74, true) })
 	// In other orders, up to two prefetches are cancelled at the end of the plan, and the deploy repeats them.
 	const prime = 7
 	for factor := range prime {

@@ -49,7 +49,8 @@ func (w *watcher) deployed(names ...string) {
 	w.Set(groups, func(addrs.StackRef) Reader { return w.read }, time.Now())
 }
 
-func (w *watcher) read(_ context.Context, group string, since time.Time) ([]Event, bool, error) {
+func (w *watcher) read(_ context.Context, q Query) ([]Event, bool, error) {
+	group, since := q.Group, q.Since
 	w.reads[group]++
 	list := slices.DeleteFunc(slices.Clone(w.events[group]), func(e Event) bool { return e.Time.Before(since) })
 	slices.SortStableFunc(list, func(a, b Event) int { return a.Time.Compare(b.Time) })
@@ -176,12 +177,12 @@ func TestALongHistoryIsMergedInOrderAndNotKeptInMemory(t *testing.T) {
 func TestAGroupThatIsReadLaterDoesNotOvertake(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWatcher("a", "b")
-		w.groups[1].read = func(ctx context.Context, group string, since time.Time) ([]Event, bool, error) {
-			if w.reads[group] == 0 {
+		w.groups[1].read = func(ctx context.Context, q Query) ([]Event, bool, error) {
+			if w.reads[q.Group] == 0 {
 				w.log("a", "first", time.Millisecond)
 				w.log("b", "second", 0)
 			}
-			return w.read(ctx, group, since)
+			return w.read(ctx, q)
 		}
 		w.expect(t, 10, "A first", "B second")
 	})

@@ -41,13 +41,18 @@ type Event struct {
 	Stream string
 }
 
-// Reader returns the events of a log group since the given time, oldest first. The boolean result is true if later events remain to be
-// read. The last event is then later than since, so that a read from that event's time makes progress. A group that does not exist has no
-// events. If the request is denied, the error wraps ErrDenied. To read only one stream, append StreamSeparator and its name to group.
-type Reader func(ctx context.Context, group string, since time.Time) (events []Event, more bool, err error)
+// Query selects the events of a log group since a time.
+type Query struct {
+	Group string
+	Since time.Time
+	// Stream limits the events to one log stream, and Pattern to those that match a filter pattern of CloudWatch Logs. Both may be empty.
+	Stream, Pattern string
+}
 
-// StreamSeparator joins the names of a log group and of one of its streams, as in the stream's ARN. Neither name can contain a colon.
-const StreamSeparator = ":log-stream:"
+// Reader returns the events of a query, oldest first. The boolean result is true if later events remain to be read. The last event is then
+// later than Query.Since, so that a read from that event's time makes progress. A group that does not exist has no events. If the request
+// is denied, the error wraps ErrDenied.
+type Reader func(ctx context.Context, q Query) (events []Event, more bool, err error)
 
 var (
 	// ErrDenied means that the credentials may not read a log group.
@@ -112,6 +117,8 @@ type Tail struct {
 	Show func(Line) error
 	// Warn reports a problem. It is called only once for each kind of problem of a log group.
 	Warn func(Problem)
+	// Pattern is the Query.Pattern of all reads.
+	Pattern string
 
 	groups   []*position
 	lastRead time.Time
@@ -264,7 +271,7 @@ func (t *Tail) fill(ctx context.Context, c *cursor) bool {
 			return false
 		}
 		t.lastRead = t.Clock.Now()
-		if c.events, c.more, c.err = c.read(ctx, c.Name, c.next); c.err != nil {
+		if c.events, c.more, c.err = c.read(ctx, Query{Group: c.Name, Since: c.next, Pattern: t.Pattern}); c.err != nil {
 			return false
 		}
 		identify(c.events)

@@ -162,6 +162,8 @@ type Network struct {
 	// CreatedWithoutRoutes is true if the resource can be created before its VPC's routes exist, although the CDK makes it depend on them.
 	// An IAM role is an example.
 	CreatedWithoutRoutes bool
+	// InvokesAtOnce is true if the resource calls its function as soon as it exists, so that the function needs its network by then.
+	InvokesAtOnce bool
 }
 
 // Policies says which fields of an UpdatePolicy or a CreationPolicy apply to a type.

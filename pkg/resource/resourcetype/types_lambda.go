@@ -41,7 +41,7 @@ var lambdaTypes = []Facts{
 			}},
 			{Source: unknown, Kept: "TumblingWindowInSeconds"},
 		},
-		Network: Network{CreatedWithoutRoutes: true},
+		Network: Network{InvokesAtOnce: true},
 	},
 	{
 		Type: "AWS::Lambda::Function",

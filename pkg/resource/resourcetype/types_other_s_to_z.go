@@ -23,7 +23,7 @@ var otherTypesSToZ = []Facts{
 		}},
 	},
 	{Type: "AWS::SecretsManager::ResourcePolicy", Slots: []Slot{{On: "SecretId"}}},
-	{Type: "AWS::SecretsManager::RotationSchedule", Slots: []Slot{{On: "SecretId"}}},
+	{Type: "AWS::SecretsManager::RotationSchedule", Slots: []Slot{{On: "SecretId"}}, Network: Network{InvokesAtOnce: true}},
 	{
 		Type:         "AWS::SecretsManager::Secret",
 		GeneratedBy:  "GenerateSecretString",

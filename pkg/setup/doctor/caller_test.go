@@ -40,5 +40,5 @@ func TestACorrectCallerPassesAndIsNotSentToTheStateBucket(t *testing.T) {
 		Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "secret", ""),
 	}})
 	wantChecks(t, checks, "ok assumed-role/web/ann", "ok is closed to these credentials", "ok slipway-run", "ok 1.0.0", "unknown could not be simulated",
-		"ok the runs can be listed", "unknown Callers need no access to the state bucket")
+		"ok the runs can be listed", "unknown the control plane could not check its roles", "unknown Callers need no access to the state bucket")
 }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/accounts/grants"
+	"github.com/slipway-cdk/slipway/pkg/accounts/inspection"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached/attachedtest"
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
@@ -51,6 +53,7 @@ func TestMissingPermissionsOfExecutionRolesAreReported(t *testing.T) {
 		t.Fatal(err)
 	}
 	x := &checkRun{Patient: Patient{Config: cfg}, account: account}
+	x.inspect = func(context.Context, inspection.Query, []byte) ([]inspection.Role, error) { return nil, nil }
 	x.executionRoles(t.Context(), objects)
 	want := []struct {
 		role    string

@@ -59,8 +59,8 @@ type driftCheck struct {
 	attachments observer.Attachments
 	// ignoredTags has the patterns that apply to each stack.
 	ignoredTags map[addrs.StackRef][]string
-	// readings has what the turn has read, and resolved has the resources whose drift it has then accepted or reverted.
-	readings, resolved []driftrecord.Reading
+	// readings has what the turn has read, and reverted has the resources whose drift it has then reverted.
+	readings, reverted []driftrecord.Reading
 }
 
 // Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package pkg/plan/drift decides what counts as
@@ -93,15 +93,8 @@ func Drift(ctx context.Context, s *task.Session) error {
 	}
 	concealed := c.conceal(ctx)
 	s.Report = c.driftProgress.Report
-	if err := cmp.Or(err, concealed); err != nil || len(c.resolved) == 0 {
-		return err
-	}
-
-	if err := c.Checkpoint(ctx); err != nil { // An accepted value is drift until it is saved.
-		return err
-	}
-	c.record(ctx, c.resolved)
-	return nil
+	c.record(ctx, c.reverted)
+	return cmp.Or(err, concealed)
 }
 
 // record adds readings to the known drift of their stacks.
@@ -110,11 +103,9 @@ func (c *driftCheck) record(ctx context.Context, readings []driftrecord.Reading)
 	c.Note(driftrecord.NotUpdated(err)...)
 }
 
-// resolve notes that a resource no longer differs from its baseline.
-func (c *driftCheck) resolve(st *task.Stack, logicalID string) {
-	c.resolved = append(c.resolved, driftrecord.Reading{
-		Stack: st.StackRef, Entries: st.Working.Record.Resources, Compared: map[string][]string{logicalID: nil},
-	})
+// inSync returns the reading of a resource that no longer differs from its baseline.
+func inSync(st *task.Stack, logicalID string) driftrecord.Reading {
+	return driftrecord.Reading{Stack: st.StackRef, Entries: st.Working.Record.Resources, Compared: map[string][]string{logicalID: nil}}
 }
 
 // conceal prepares the progress for a save. It masks the report, and encrypts the live text that the caller or a revert still needs.
@@ -232,7 +223,7 @@ func (c *driftCheck) addBatch(b *batch) {
 		c.Partial(c.diagnostic(st, "stack_busy", "", "another run has locked stack "+st.Name+", so its drift can't be checked", "",
 			"Run the command again when that has ended."))
 		for i, seen := range b.seen {
-			b.seen[i] = seen.Unchecked(observer.Locked)
+			b.seen[i] = seen.Locked()
 		}
 	}
 
@@ -325,7 +316,7 @@ func (c *driftCheck) acceptOrRevert(st *task.Stack, seen *observer.Observation, 
 		st.Working.Record.Resources[seen.LogicalID] = seen.Subject.Accepted(seen.Live, properties)
 		st.Working.Changed = true
 		seen.Status = tasks.Accepted
-		c.resolve(st, seen.LogicalID)
+		c.Session.Accepted = append(c.Session.Accepted, inSync(st, seen.LogicalID))
 		st.Emit(findingEvent(runlog.OpDone, seen.Finding, "accept"))
 	default:
 		c.Reverts = append(c.Reverts, &revert{Stack: index, Finding: len(c.driftProgress.Report.Stacks[index].Resources), Update: seen.Subject.Revert(seen.Live, properties)})

@@ -135,7 +135,7 @@ func (c *driftCheck) step(ctx context.Context, st *task.Stack, r *revert, f *tas
 	switch r.Looks++; {
 	case now.Status == "":
 		f.Status = tasks.Reverted
-		c.resolve(st, f.LogicalID)
+		c.reverted = append(c.reverted, inSync(st, f.LogicalID))
 		st.Emit(findingEvent(runlog.OpDone, *f, "revert"))
 	case r.Looks < maxAttempts: // Reads are eventually consistent.
 		return time.Duration(r.Looks) * time.Second

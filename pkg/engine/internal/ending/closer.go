@@ -24,6 +24,7 @@ type Closer struct {
 	Sealing secrets.Vault
 	Journal workingstate.Journal
 	Reports Reports // nil if no caller receives reports
+	Events  runstore.EventWriter
 }
 
 // Reports sends the caller of an admitted run the results that the run log does not contain. Its methods must be idempotent.

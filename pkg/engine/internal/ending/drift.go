@@ -28,11 +28,26 @@ func (c *closing) startDrift(ctx context.Context) error {
 	known := driftrecord.Store{States: c.States}
 	switch {
 	case h.Command == runlog.CommandDestroy && !h.IsNested() && !c.ws.HasResources():
-		c.drift = parallel.Start(func() (struct{}, error) { return struct{}{}, known.Forget(ctx, w.Stack) })
+		c.updateDrift(ctx, func(ctx context.Context) error { return known.Forget(ctx, w.Stack) })
 	case len(c.ops) > 0 && !c.file.Initial:
-		c.drift = parallel.Start(func() (struct{}, error) { return struct{}{}, known.Wrote(ctx, w) })
+		c.updateDrift(ctx, func(ctx context.Context) error { return known.Wrote(ctx, w) })
 	}
 	return nil
+}
+
+// updateDrift starts an update. With --direct, no other write of the run's end takes a round trip, so only the process's exit waits for it.
+func (c *closing) updateDrift(ctx context.Context, update func(context.Context) error) {
+	events := c.Events
+	if events.Background == nil {
+		c.drift = parallel.Start(func() (struct{}, error) { return struct{}{}, update(ctx) })
+		return
+	}
+
+	events.Background(func() {
+		if err := update(context.WithoutCancel(ctx)); err != nil {
+			events.Logger.WarnContext(ctx, "the record of drift was not updated", "error", err)
+		}
+	})
 }
 
 // awaitDrift waits for what startDrift has begun.

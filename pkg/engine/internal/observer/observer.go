@@ -43,6 +43,8 @@ type Observation struct {
 	// Live is nil unless the resource was compared. Gaps has the properties that were not.
 	Live map[string]any
 	Gaps []drift.Gap
+	// locked is set by Locked.
+	locked bool
 	// Failed is true if the resource's type can be read, but the read failed. Throttled is true if throttling was the cause.
 	Failed, Throttled bool
 	// skippedTags has the keys of the ignored tags.
@@ -60,8 +62,11 @@ func (o Observation) Unchecked(why string) Observation {
 	return o
 }
 
-// Locked is the reason why a resource is unchecked if another run may have changed it.
-const Locked = "the stack is locked by another run"
+// Locked returns the observation as unchecked, because another run may have changed the resource.
+func (o Observation) Locked() Observation {
+	o.locked = true
+	return o.Unchecked("the stack is locked by another run")
+}
 
 // AddTo adds the observation to the report of its stack. An unfinished resource without differences is reported as unchecked.
 func (o Observation) AddTo(report *tasks.DriftStack) {

@@ -13,7 +13,7 @@ import (
 func ReadingOf(stack addrs.StackRef, rec *state.Record, seen []Observation) driftrecord.Reading {
 	reading := driftrecord.Reading{Stack: stack, Entries: rec.Resources, Compared: map[string][]string{}}
 	for _, o := range seen {
-		if o.Failed || o.Reason == Locked {
+		if o.Failed || o.locked {
 			reading.Unread = append(reading.Unread, o.LogicalID)
 		}
 		if o.Status == tasks.Unchecked {

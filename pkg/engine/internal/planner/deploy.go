@@ -156,7 +156,7 @@ func (c *comparison) gather(ctx context.Context) error {
 		}
 		c.template = expanded
 	}
-	c.deps = template.Dependencies(expanded, f.Conditions, dependencyOptions(c.req.Options)...)
+	c.deps = template.Dependencies(expanded, f.Conditions)
 	return nil
 }
 
@@ -301,7 +301,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	}
 	file.Plan = c.plan.slots.initial.Order(plan.Build(plan.Input{
 		Changes: collections.Map(c.result.Changes, worstCase), Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
-		DeleteEdges: deleteEdges(ws), Leftovers: old,
+		DeleteEdges: deleteEdges(ws), Leftovers: old, NotAwaited: c.unneededRoutes(),
 	}))
 	file.Plan = withWaits(file.Plan, c.stack.Name, c.req.Waits)
 	c.plan.releaseKeptKeys()

@@ -203,7 +203,7 @@ func (d *deployment) checkBusy(ctx context.Context, c *checkedStack) error {
 	}
 	c.busy = true
 	for i, seen := range c.seen {
-		c.seen[i] = seen.Unchecked(observer.Locked)
+		c.seen[i] = seen.Locked()
 	}
 	c.reading = observer.ReadingOf(c.ref, &state.Record{Resources: c.reading.Entries}, c.seen)
 	return nil

@@ -232,11 +232,3 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 	p.showEmptying(entriesIn(ws.Persisted, pending))
 	return diags
 }
-
-// dependencyOptions returns the request's options that affect the order of resources.
-func dependencyOptions(o request.Options) []template.DependencyOption {
-	if o.RelaxVPCRoutes {
-		return []template.DependencyOption{template.RelaxVPCRoutes()}
-	}
-	return nil
-}

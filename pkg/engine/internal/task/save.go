@@ -214,13 +214,15 @@ func (s *Session) writeAll(ctx context.Context, states []*workingstate.State) er
 	return nil
 }
 
-// carryDrift lets the known drift follow the resources that the pending changes have moved or removed.
+// carryDrift lets the known drift follow the resources that the pending changes have moved, removed or accepted.
 func (s *Session) carryDrift(ctx context.Context) {
 	saved := collections.Map(s.file.Changes, func(c change) driftrecord.Saved {
 		return driftrecord.Saved{Stack: c.Stack.StackRef, Entries: cmp.Or(c.Record, &state.Record{}).Resources}
 	})
-	err := driftrecord.Store{States: s.Planner.States}.Rearranged(ctx, saved)
-	s.Note(driftrecord.NotUpdated(err)...)
+	known := driftrecord.Store{States: s.Planner.States}
+	s.Note(driftrecord.NotUpdated(known.Rearranged(ctx, saved))...)
+	s.Note(driftrecord.NotUpdated(known.Checked(ctx, s.Request.RunID, s.Clock.Now(), s.Accepted))...)
+	s.Accepted = nil
 }
 
 // markOutermost marks the stacks as changed of which the pending changes have written only nested stacks. The record of what a stack runs

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/state/driftrecord"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -28,6 +29,8 @@ type Session struct {
 	DryRun bool
 	// Report is sent to the caller as JSON. If it is nil, the report of the previous turn is kept.
 	Report any
+	// Accepted has the resources whose drift ends with the next save of their states.
+	Accepted []driftrecord.Reading
 
 	runner Runner
 	header runlog.Header

@@ -33,21 +33,24 @@ const (
 // specifies.
 func Reader(cfg aws.Config, as acting.Acting, clk clock.Clock) functionlogs.Reader {
 	client := cloudwatchlogs.NewFromConfig(cfg)
-	return func(ctx context.Context, source string, since time.Time) (events []functionlogs.Event, more bool, err error) {
-		group, stream, oneStream := strings.Cut(source, functionlogs.StreamSeparator)
-		in := &cloudwatchlogs.FilterLogEventsInput{LogGroupName: &group, StartTime: aws.Int64(since.UnixMilli())}
-		if oneStream {
-			in.LogStreamNames = []string{stream}
+	return func(ctx context.Context, q functionlogs.Query) (events []functionlogs.Event, more bool, err error) {
+		in := &cloudwatchlogs.FilterLogEventsInput{LogGroupName: &q.Group, StartTime: aws.Int64(q.Since.UnixMilli())}
+		if q.Stream != "" {
+			in.LogStreamNames = []string{q.Stream}
 		}
+		if q.Pattern != "" {
+			in.FilterPattern = &q.Pattern
+		}
+
 		// A page can be empty although more events follow, and many pages can have events of the same millisecond
 		// (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_FilterLogEvents.html).
-		for more = true; more && (len(events) < enoughEvents || !events[len(events)-1].Time.After(since)); {
+		for more = true; more && (len(events) < enoughEvents || !events[len(events)-1].Time.After(q.Since)); {
 			page, err := readPage(acting.With(ctx, as), client, clk, in)
 			if awscall.Code(err) == "ResourceNotFoundException" { // Lambda creates the log group only when the function first runs.
 				return nil, false, nil
 			}
 			if err != nil {
-				return nil, false, explain(group, err)
+				return nil, false, explain(q.Group, err)
 			}
 			for _, e := range page.Events {
 				events = append(events, functionlogs.Event{

@@ -71,7 +71,7 @@ func TestReader(t *testing.T) {
 		{group: "AccessDeniedException", fails: true, denied: true},
 		{group: "InvalidParameterException", fails: true},
 	} {
-		events, more, err := read(t.Context(), c.group, time.UnixMilli(5000))
+		events, more, err := read(t.Context(), functionlogs.Query{Group: c.group, Since: time.UnixMilli(5000)})
 		if len(events) != c.events || more != c.more || (err != nil) != c.fails || errors.Is(err, functionlogs.ErrDenied) != c.denied {
 			t.Errorf("%s: got %d events, more %v, error %v; want %+v", c.group, len(events), more, err, c)
 		}
@@ -83,7 +83,7 @@ func TestReader(t *testing.T) {
 	clients := &accounts.Accounts{Base: cfg, Own: "111111111111", Direct: true}
 	foreign := acting.Acting{Stack: addrs.StackRef{Account: "222222222222", Region: cfg.Region, Name: "App"}}
 	read = Reader(clients.Config(foreign.Stack.Account, cfg.Region), foreign, sleepless{})
-	if _, _, err := read(t.Context(), "sparse", time.UnixMilli(5000)); !errors.Is(err, functionlogs.ErrNoCredentials) {
+	if _, _, err := read(t.Context(), functionlogs.Query{Group: "sparse", Since: time.UnixMilli(5000)}); !errors.Is(err, functionlogs.ErrNoCredentials) {
 		t.Errorf("an account without credentials: got %v, want ErrNoCredentials", err)
 	}
 }

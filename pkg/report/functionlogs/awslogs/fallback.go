@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
 	"github.com/slipway-cdk/slipway/pkg/aws/acting"
@@ -21,18 +19,17 @@ func WithReadOnlyRole(first func(addrs.StackRef) functionlogs.Reader, roles *rea
 	withRole := map[logGroup]functionlogs.Reader{}
 	return func(stack addrs.StackRef) functionlogs.Reader {
 		own := first(stack)
-		return func(ctx context.Context, source string, since time.Time) ([]functionlogs.Event, bool, error) {
-			group, _, _ := strings.Cut(source, functionlogs.StreamSeparator)
-			key := logGroup{stack.Account, stack.Region, group}
+		return func(ctx context.Context, q functionlogs.Query) ([]functionlogs.Event, bool, error) {
+			key := logGroup{stack.Account, stack.Region, q.Group}
 			if read := withRole[key]; read != nil {
-				events, more, err := read(ctx, source, since)
+				events, more, err := read(ctx, q)
 				if !errors.Is(err, functionlogs.ErrDenied) {
 					return events, more, err
 				}
 				delete(withRole, key)
 			}
-			events, more, denied := own(ctx, source, since)
-			if !isDenial(denied) || readonlyrole.DeniesLogGroup(group) {
+			events, more, denied := own(ctx, q)
+			if !isDenial(denied) || readonlyrole.DeniesLogGroup(q.Group) {
 				return events, more, denied
 			}
 			session, err := roles.Assume(ctx, stack.Account, stack.Region)
@@ -43,7 +40,7 @@ func WithReadOnlyRole(first func(addrs.StackRef) functionlogs.Reader, roles *rea
 				return nil, false, err
 			}
 			read := Reader(session.Config, acting.Acting{}, clk)
-			events, more, err = read(ctx, source, since)
+			events, more, err = read(ctx, q)
 			if errors.Is(err, functionlogs.ErrDenied) {
 				return nil, false, &functionlogs.GrantError{Err: fmt.Errorf("%w, and role %s may not read it either", denied, session.ARN), Command: session.Command}
 			}
