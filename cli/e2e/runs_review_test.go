@@ -283,3 +283,27 @@ func userAtHost(t *testing.T) string {
 	}
 	return "unknown@" + host // A container may run with a user ID that has no name.
 }
+
+func TestACallerSeesTheRunsOfItsOwnStacksFirst(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
+			{"principals": ["AROAWEB:*"], "stacks": ["web"]}, {"principals": ["AROASHOP:*"], "stacks": ["store"]}]}`), objectstore.Condition{})
+		u.check(err)
+
+		app := u.TempDir()
+		manifest := testfiles.Manifest(testfiles.Stack{ID: "web", Template: "t.json"}, testfiles.Stack{ID: "store", Template: "t.json"})
+		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(manifest), 0o600))
+
+		u.who = "AROAWEB:ann"
+		u.run("deploy web --yes --app " + app)
+
+		u.who = "AROASHOP:bob"
+		u.run("deploy store --yes --app " + app)
+
+		u.who = "AROAWEB:ann"
+		if list := u.run("runs list --limit 1"); !strings.Contains(list, "AROAWEB") || strings.Contains(list, "AROASHOP") {
+			t.Errorf("the newer run of another team has taken the place of the caller's:\n%s", list)
+		}
+	})
+}

@@ -101,6 +101,15 @@ def place_order(queue: str) -> None:
     check("the developer has no access to the table.", DEVELOPER.error_of("dynamodb", "get_item", **item), "AccessDeniedException")
 
 
+def call_function() -> None:
+    title("The developer calls the function, which takes a permission of their own role")
+    call = ("invoke", "OrdersService/Worker", "--payload", '{"Records": []}')
+    DEVELOPER.slipway(*call, exit_code=1)
+    invoking = policy_allowing("lambda:InvokeFunction", Resource="arn:aws:lambda:*:*:function:OrdersService-*")
+    ADMIN.request("iam", "put_role_policy", RoleName=DEVELOPER.role, PolicyName="invoke", PolicyDocument=invoking)
+    DEVELOPER.slipway(*call)
+
+
 def read_logs() -> None:
     title("The developer reads the function's log, which Slipway gets under the read-only role")
     output = DEVELOPER.slipway_output("logs", "OrdersService")
@@ -285,6 +294,7 @@ def main() -> None:
     queue = DEVELOPER.slipway_json("outputs", "OrdersService")["OrdersService"]["QueueUrl"]
     place_order(queue)
     inspect(plane, run)
+    call_function()
     read_logs()
     roll_out(upload_with_flow(plane, regions), queue)
     fail_and_roll_back(plane, queue)

@@ -31,7 +31,8 @@ func TestTheLogIsThatOfTheRequestThatFailed(t *testing.T) {
 		"many lines follow the traceback": logged("a", 101, append([]string{"Traceback\rcause"}, noise...)...),
 	} {
 		// The reader returns two seconds at a time.
-		read := func(_ context.Context, _ string, since time.Time) ([]functionlogs.Event, bool, error) {
+		read := func(_ context.Context, q functionlogs.Query) ([]functionlogs.Event, bool, error) {
+			since := q.Since
 			rest := slices.DeleteFunc(slices.Clone(events), func(e functionlogs.Event) bool { return e.Time.Before(since) })
 			if end := slices.IndexFunc(rest, func(e functionlogs.Event) bool { return e.Time.After(rest[0].Time) }); end >= 0 {
 				return rest[:end+1], true, nil

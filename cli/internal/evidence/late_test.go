@@ -59,7 +59,7 @@ func TestALateLogIsAwaited(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			clk := &steppingClock{time.Unix(c.now, 0)}
-			read := func(context.Context, string, time.Time) ([]functionlogs.Event, bool, error) {
+			read := func(context.Context, functionlogs.Query) ([]functionlogs.Event, bool, error) {
 				if clk.now.Unix() < c.arrives {
 					return c.early, false, c.err
 				}
@@ -87,7 +87,8 @@ func TestALateLogIsAwaited(t *testing.T) {
 func TestTheLogOfTheUsersFunctionIsAwaitedToo(t *testing.T) {
 	clk := &steppingClock{time.Unix(105, 0)}
 	cfg := configWith(canned{"/framework/configuration": `{"Environment": {"Variables": {"USER_ON_EVENT_FUNCTION_ARN": "arn:aws:lambda:r:1:function:user"}}}`})
-	read := func(_ context.Context, group string, _ time.Time) ([]functionlogs.Event, bool, error) {
+	read := func(_ context.Context, q functionlogs.Query) ([]functionlogs.Event, bool, error) {
+		group := q.Group
 		switch {
 		case group == "/aws/lambda/framework":
 			return logged("a", 101, "FAILED"), false, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -97,6 +98,30 @@ func TestARevertWhoseAssetIsGoneIsRefused(t *testing.T) {
 		}
 		if got := fmt.Sprint(h.Diagnostics); !strings.Contains(got, "its asset code0v1 is no longer in assets") {
 			t.Errorf("the plan does not name the asset: %s", got)
+		}
+	})
+}
+
+// The role of an earlier release may lack the permission for these keys.
+func TestADeploySucceedsIfItsVersionAndItsDriftCannotBeStored(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := countingPlaneWithLatency(t, new(atomic.Int32), shortKeysFirst, "slipway/versions/", "slipway/drift/")
+		p.Engine.Assets = &countedAssets{}
+
+		for _, version := range []int{1, 0} {
+			if h := planAndDeploy(t, p, editedStack(version), func() {}); h.Result != runlog.ResultSucceeded {
+				t.Fatalf("the deploy has ended as %s: %v", h.Result, h.Diagnostics)
+			}
+
+			time.Sleep(5 * time.Second)
+		}
+
+		if h := revertApp(t, p); h.Command != runlog.CommandPlan {
+			t.Errorf("a revert without the version's file has gone on to the command %s", h.Command)
+		}
+
+		if err := p.Close(); err != nil {
+			t.Fatal(err)
 		}
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -65,7 +67,7 @@ type responseOrder func(key string) int
 func shortKeysFirst(key string) int { return len(key) }
 
 // countingPlaneWithLatency is like planeWithLatency, but also counts the requests to the state bucket.
-func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32, rank responseOrder) *Plane {
+func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32, rank responseOrder, deniedWrites ...string) *Plane {
 	t.Helper()
 	process, err := inprocess.OpenProcess(t.TempDir(), "@here")
 	if err != nil {
@@ -81,6 +83,9 @@ func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32, rank respons
 		time.Sleep(trip + time.Duration(rank(c.Of)))
 		if *chain {
 			fmt.Printf("%6.2f %-6s %s\n", float64(began)/float64(trip), c.Name, c.Of)
+		}
+		if c.Writes && slices.ContainsFunc(deniedWrites, func(prefix string) bool { return strings.HasPrefix(c.Of, prefix) }) {
+			return errors.New("access denied")
 		}
 		return do(stands)
 	})
