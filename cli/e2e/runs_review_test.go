@@ -287,23 +287,24 @@ func userAtHost(t *testing.T) string {
 func TestACallerSeesTheRunsOfItsOwnStacksFirst(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
 		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
-			{"principals": ["AROAWEB:*"], "stacks": ["web"]}, {"principals": ["AROASHOP:*"], "stacks": ["store"]}]}`), objectstore.Condition{})
+			{"principals": ["AROAWEB:*"], "stacks": ["site"]}, {"principals": ["AROASHOP:*"], "stacks": ["store"]}]}`), objectstore.Condition{})
 		u.check(err)
 
 		app := u.TempDir()
-		manifest := testfiles.Manifest(testfiles.Stack{ID: "web", Template: "t.json"}, testfiles.Stack{ID: "store", Template: "t.json"})
-		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`), 0o600))
+		manifest := testfiles.Manifest(testfiles.Stack{ID: "site", Template: "t.json"}, testfiles.Stack{ID: "store", Template: "t.json"})
+		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": {"Ref": "AWS::StackName"}}}}}`), 0o600))
 		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(manifest), 0o600))
 
 		u.who = "AROAWEB:ann"
-		u.run("deploy web --yes --app " + app)
+		u.run("deploy site --yes --app " + app)
 
 		u.who = "AROASHOP:bob"
 		u.run("deploy store --yes --app " + app)
 
 		u.who = "AROAWEB:ann"
-		if list := u.run("runs list --limit 1"); !strings.Contains(list, "AROAWEB") || strings.Contains(list, "AROASHOP") {
-			t.Errorf("the newer run of another team has taken the place of the caller's:\n%s", list)
+		list := u.run("runs list", "AROAWEB", "AROASHOP")
+		if strings.Index(list, "AROASHOP") < strings.Index(list, "AROAWEB") {
+			t.Errorf("the newer run of another team comes before the caller's:\n%s", list)
 		}
 	})
 }

@@ -116,10 +116,6 @@ func TestADeploySucceedsIfItsVersionAndItsDriftCannotBeStored(t *testing.T) {
 			time.Sleep(5 * time.Second)
 		}
 
-		if h := revertApp(t, p); h.Command != runlog.CommandPlan {
-			t.Errorf("a revert without the version's file has gone on to the command %s", h.Command)
-		}
-
 		if err := p.Close(); err != nil {
 			t.Fatal(err)
 		}

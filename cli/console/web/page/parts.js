@@ -96,6 +96,7 @@ const actions = {
   update: ["~", "busy"],
   change: ["~", "busy"],
   modified: ["~", "warn"],
+  "may still differ": ["?", "warn"],
   replace: ["±", "warn"],
   delete: ["−", "bad"],
   deleted: ["−", "bad"],

@@ -293,6 +293,15 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     await page.getByLabel("Stages").locator("code", { hasText: "slipway sandbox set-alarm" }).waitFor();
     assert.doesNotMatch(await page.locator("main").innerText(), /`/);
     await examine(page, "rollout");
+    const desktop = page.viewportSize() ?? { width: 1280, height: 800 };
+    for (const width of [1280, 400]) {
+      await page.setViewportSize({ width, height: 800 });
+      const loss = await page.getByLabel("Approval").getByText("Receipts").first().boundingBox();
+      const approve = await page.getByRole("button", { name: "Approve" }).boundingBox();
+      assert.ok(loss && approve && loss.y < approve.y, `at ${width} pixels, the loss is not above the button`);
+      await screenshot(page, `loss-${width}`);
+    }
+    await page.setViewportSize(desktop);
     /** @type {string[]} */
     const questions = [];
     page.on("dialog", (dialog) => {
