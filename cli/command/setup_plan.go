@@ -227,7 +227,7 @@ func (s *setup) warnOfFormerRole(ctx context.Context, before admission.Policy, f
 	}
 
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Code: "former_role_mentioned", Summary: "stack " + files.StackRef.String() + " mentions the execution role that it leaves",
+		Severity: diag.Warning, Code: "former_role_mentioned", Summary: "stack " + files.String() + " mentions the execution role that it leaves",
 		Detail: "a policy that names " + former[at] + ", such as that of a key, may lock the new role out",
 		Next:   "Allow " + s.roles[role].ARN + " there too, and deploy that first.",
 	}}, nil

@@ -108,9 +108,9 @@ func (d *decoder) decodeEntry(p pair, path string, into reflect.Value) {
 func (d *decoder) fieldOf(key *yaml.Node, in reflect.Value) (_ reflect.Value, known bool) {
 	var valid []string
 	for field, value := range in.Fields() {
-		switch name := field.Tag.Get("json"); {
-		case name == "":
-		case name == key.Value:
+		switch name := field.Tag.Get("json"); name {
+		case "":
+		case key.Value:
 			return value, true
 		default:
 			valid = append(valid, name)

@@ -316,7 +316,7 @@ func (c *driftCheck) acceptOrRevert(st *task.Stack, seen *observer.Observation, 
 		st.Working.Record.Resources[seen.LogicalID] = seen.Subject.Accepted(seen.Live, properties)
 		st.Working.Changed = true
 		seen.Status = tasks.Accepted
-		c.Session.Accepted = append(c.Session.Accepted, inSync(st, seen.LogicalID))
+		c.Accepted = append(c.Accepted, inSync(st, seen.LogicalID))
 		st.Emit(findingEvent(runlog.OpDone, seen.Finding, "accept"))
 	default:
 		c.Reverts = append(c.Reverts, &revert{Stack: index, Finding: len(c.driftProgress.Report.Stacks[index].Resources), Update: seen.Subject.Revert(seen.Live, properties)})
