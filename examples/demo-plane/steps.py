@@ -44,6 +44,8 @@ def grant_access(plane: Plane, stack: str, account: str, regions: dict[str, str]
         ADMIN.request("iam", "attach_role_policy", RoleName=person.role, PolicyArn=outputs["CallerPolicyArn"])
     upload = policy_allowing("s3:PutObject", Resource=f"arn:aws:s3:::{plane.uploads_bucket}/inbox/{INBOX}/*")
     ADMIN.request("iam", "put_role_policy", RoleName=PIPELINE.role, PolicyName="inbox", PolicyDocument=upload)
+    invoking = policy_allowing("lambda:InvokeFunction", Resource="arn:aws:lambda:*:*:function:OrdersService-*")
+    ADMIN.request("iam", "put_role_policy", RoleName=DEVELOPER.role, PolicyName="invoke", PolicyDocument=invoking)
 
     title("A read-only role lets the developer do context lookups, and read the logs of the app's functions")
     ADMIN.slipway("onboard", "--reader", roles[DEVELOPER], "--log-prefix", "/aws/lambda/Orders", "--yes")
@@ -102,12 +104,8 @@ def place_order(queue: str) -> None:
 
 
 def call_function() -> None:
-    title("The developer calls the function, which takes a permission of their own role")
-    call = ("invoke", "OrdersService/Worker", "--payload", '{"Records": []}')
-    DEVELOPER.slipway(*call, exit_code=1)
-    invoking = policy_allowing("lambda:InvokeFunction", Resource="arn:aws:lambda:*:*:function:OrdersService-*")
-    ADMIN.request("iam", "put_role_policy", RoleName=DEVELOPER.role, PolicyName="invoke", PolicyDocument=invoking)
-    DEVELOPER.slipway(*call)
+    title("The developer calls the function with their own role")
+    DEVELOPER.slipway("invoke", "OrdersService/Worker", "--payload", '{"Records": []}')
 
 
 def read_logs() -> None:
