@@ -16,8 +16,9 @@ import (
 // deployedCode is what the address of invoke or exec refers to.
 type deployedCode struct {
 	address string
-	// stacks are the stacks that the address names as a whole. There are none if it names a construct.
-	stacks    []addrs.StackRef
+	// stack is the stack of the address, and isStack is true if the address names nothing within it.
+	stack     addrs.StackRef
+	isStack   bool
 	resources []runcode.Deployed
 	states    deployedStates
 }
@@ -25,25 +26,16 @@ type deployedCode struct {
 func (b *backend) deployedCodeAt(ctx context.Context, address string) (deployedCode, error) {
 	code := deployedCode{address: address, states: deployedStates{}}
 
-	sources, places, err := b.sourcesAt(ctx, code.states, address)
+	sources, places, err := b.sourcesAt(ctx, code.states, address, false)
 	if err != nil {
 		return code, err
 	}
 
-	for _, p := range places {
-		ref, err := b.addresses.Pinned(ctx, p)
-		if err != nil {
-			return code, err
-		}
-
-		if p.Whole && code.states[ref] != nil {
-			code.stacks = append(code.stacks, ref)
-		}
-	}
-
 	code.resources = code.withEntries(sources)
+	code.isStack = places[0].Whole
+	code.stack, err = b.addresses.Pinned(ctx, places[0])
 
-	return code, nil
+	return code, err
 }
 
 func (c deployedCode) withEntries(sources []functionlogs.Source) (resources []runcode.Deployed) {
@@ -63,16 +55,16 @@ func (c deployedCode) neighbours(r runcode.Deployed) []runcode.Deployed {
 	return c.withEntries(functionlogs.Sources(c.states, addrs.Outermost(r.Stack), r.StackPath))
 }
 
-// one returns the resource of some types that the address names, or else the only one below it. what describes these types.
-func (c deployedCode) one(what string, types ...string) (runcode.Deployed, error) {
-	found := slices.DeleteFunc(slices.Clone(c.resources), func(r runcode.Deployed) bool { return !slices.Contains(types, r.Entry.ResourceType) })
+// one returns the resource that the address names, or else the only one below it, among those that count. what describes those.
+func (c deployedCode) one(what string, counts func(runcode.Deployed) bool) (runcode.Deployed, error) {
+	found := slices.DeleteFunc(slices.Clone(c.resources), func(r runcode.Deployed) bool { return !counts(r) })
 	if len(found) == 0 {
 		return runcode.Deployed{}, refusal("resource_not_found", fmt.Sprintf("%q has no %s", c.address, what),
-			diag.Slipway("state show", "STACK"), " shows the resources of a stack.")
+			diag.Slipway("state show").On(c.stack), " shows the stack's resources.")
 	}
 
 	// The only function of a stack may be one that the CDK has added, so a stack never stands for it.
-	if len(c.stacks) == 0 {
+	if !c.isStack {
 		named, isNamed, _ := addrs.Find(collections.Map(found, func(r runcode.Deployed) addrs.Resource { return r.Resource }), c.address)
 		for _, r := range found {
 			if len(found) == 1 || (isNamed && r.Resource == named) {

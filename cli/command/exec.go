@@ -11,18 +11,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/report/runcode"
-	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func newExec(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "exec STACK|CONSTRUCT [-- COMMAND…]",
+		Use:   "exec STACK|CONSTRUCT [-- [COMMAND…]]",
 		Short: "Run a command with a function's variables or a stack's outputs",
 		Long: `Exec runs a command on this machine with the environment variables of a deployed function, or with the outputs of a
 stack. It also sets AWS_REGION. Without a command, it prints the variables as a .env file.
@@ -40,7 +38,7 @@ The admission policy of a control plane must allow the command "state-pull".`,
 				return nil
 			}
 
-			return usage("exec takes one stack or function, and then a command after --", "For example: `slipway exec STACK -- npm test`.")
+			return usage("exec takes one stack or function, and then a command after --", "Put Slipway's flags before the --, and the command after it.")
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runExec(cmd.Context(), inv, args[0], args[1:]) },
@@ -97,7 +95,7 @@ func findVariables(ctx context.Context, inv *invocation, address string) (found 
 		return found, err
 	}
 
-	stack, v, err := code.variables(inv.Streams)
+	v, err := code.variables(inv.Streams)
 	if err != nil {
 		return found, err
 	}
@@ -110,34 +108,29 @@ func findVariables(ctx context.Context, inv *invocation, address string) (found 
 		inv.Streams.Notice("Leaving out variables that change how programs load: %s.", views.Clean(strings.Join(v.Loaders, ", ")))
 	}
 
-	found.values = collections.Merge(v.Values, map[string]string{"AWS_REGION": stack.Region})
+	found.values = collections.Merge(v.Values, map[string]string{"AWS_REGION": code.stack.Region})
 	if b.plane.Capabilities().Simulation == nil {
-		found.account = stack.Account
+		found.account = code.stack.Account
 	}
 
 	return found, nil
 }
 
 // variables returns those of the function, or the outputs of the stack, that the address names.
-func (c deployedCode) variables(streams *views.Streams) (addrs.StackRef, runcode.Variables, error) {
-	switch len(c.stacks) {
-	case 0:
-		function, err := c.one("function", runcode.Function)
-		if err != nil {
-			return addrs.StackRef{}, runcode.Variables{}, err
-		}
-
-		return function.Stack, runcode.FunctionVariables(function), nil
-	case 1:
-		outputs := storedOutputs(c.states[c.stacks[0]])
+func (c deployedCode) variables(streams *views.Streams) (runcode.Variables, error) {
+	if c.isStack {
+		outputs := storedOutputs(c.states[c.stack])
 		withoutGenerated(streams, map[string]map[string]any{"": outputs})
 
-		return c.stacks[0], runcode.VariablesOf(outputs), nil
+		return runcode.VariablesOf(outputs), nil
 	}
 
-	names := collections.Map(c.stacks, func(ref addrs.StackRef) string { return addrs.InCommand(ref) })
+	function, err := c.one("function", runcode.Deployed.IsFunction)
+	if err != nil {
+		return runcode.Variables{}, err
+	}
 
-	return addrs.StackRef{}, runcode.Variables{}, refusal("ambiguous_stack", c.address+" matches several stacks", "Name one of them: "+locate.Abridged(names)+".")
+	return runcode.FunctionVariables(function), nil
 }
 
 func printVariables(inv *invocation, values map[string]string) error {

@@ -131,7 +131,7 @@ func findTarget(ctx context.Context, inv *invocation, f *invokeFlags, address st
 		return r, t, err
 	}
 
-	if r, err = code.one("function, state machine, schedule or rule", runcode.Invocable...); err != nil {
+	if r, err = code.one("function, state machine, schedule or rule", runcode.Deployed.IsInvocable); err != nil {
 		return r, t, err
 	}
 
@@ -161,8 +161,8 @@ func printInvocation(inv *invocation, r runcode.Deployed, t runcode.Target, resu
 		return err
 	}
 
-	if len(result.Log) >= fullLogTail && r.Entry.ResourceType == runcode.Function && !inv.json && !inv.Streams.Quiet {
-		inv.Streams.Notice("That is the end of the log. %s prints all of it.", diag.Slipway("logs", r.Address).Option("--request", result.ID))
+	if len(result.Log) >= fullLogTail && r.IsFunction() && !inv.json && !inv.Streams.Quiet {
+		inv.Streams.Notice("That is the end of the log. %s prints all of it.", diag.Slipway("logs").On(addrs.Outermost(r.Stack)).Option("--request", result.ID))
 	}
 
 	switch {

@@ -22,7 +22,7 @@ Every command accepts a stack by its name (Dev-Data) or its construct path (Dev/
 or its construct path. Durations are written as 30d, 12h, 10m or 45s.
 
 A Stage's name (Dev) or a glob ("Dev/*") selects several stacks, except in force-unlock, state, orphan, import, cancel,
-events, diagnose and the commands for one run.
+events, diagnose, invoke, exec and the commands for one run.
 
 Commands use the control plane in your account, unless you pass --local or --direct. To choose the mode for a project,
 put it into cdk.json:

@@ -287,11 +287,11 @@ func userAtHost(t *testing.T) string {
 func TestACallerSeesTheRunsOfItsOwnStacksFirst(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
 		_, err := u.plane.Engine.Objects.Put(u.Context(), layout.PolicyKey, []byte(`{"version": 1, "rules": [
-			{"principals": ["AROAWEB:*"], "stacks": ["site"]}, {"principals": ["AROASHOP:*"], "stacks": ["store"]}]}`), objectstore.Condition{})
+			{"principals": ["AROAWEB:*"], "stacks": ["site"]}, {"principals": ["AROASHOP:*"], "stacks": ["till"]}]}`), objectstore.Condition{})
 		u.check(err)
 
 		app := u.TempDir()
-		manifest := testfiles.Manifest(testfiles.Stack{ID: "site", Template: "t.json"}, testfiles.Stack{ID: "store", Template: "t.json"})
+		manifest := testfiles.Manifest(testfiles.Stack{ID: "site", Template: "t.json"}, testfiles.Stack{ID: "till", Template: "t.json"})
 		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": {"Ref": "AWS::StackName"}}}}}`), 0o600))
 		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(manifest), 0o600))
 
@@ -299,7 +299,7 @@ func TestACallerSeesTheRunsOfItsOwnStacksFirst(t *testing.T) {
 		u.run("deploy site --yes --app " + app)
 
 		u.who = "AROASHOP:bob"
-		u.run("deploy store --yes --app " + app)
+		u.run("deploy till --yes --app " + app)
 
 		u.who = "AROAWEB:ann"
 		list := u.run("runs list", "AROAWEB", "AROASHOP")

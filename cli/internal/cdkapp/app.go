@@ -133,7 +133,8 @@ func (app *App) lockAssembly(ctx context.Context, opts synth.Options, ready, lea
 // synthOptions returns the options for running the app without showing its output.
 func (app *App) synthOptions(ctx context.Context, plane Plane, a Flags) (opts synth.Options, err error) {
 	opts = synth.Options{App: a.App, Output: a.Output, Account: app.Account, Region: app.Region, Env: a.environment(), Needed: a.Needed}
-	opts.Patterns, opts.BundlesAll = a.Patterns, a.bundlesAll || a.Output != ""
+	opts.Patterns = a.Patterns
+	opts.BundlesAll = a.bundlesAll || a.Output != ""
 	opts.StackName = app.TemplateStack
 	a.InPreview(a.Preview)
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
@@ -191,7 +192,8 @@ func (app *App) Inspect(ctx context.Context, plane Plane, a Flags, bundles bool,
 	}
 	defer os.RemoveAll(opts.Output)
 	if !bundles {
-		opts.Needed, opts.BundlesAll = noStacks, false
+		opts.Needed = noStacks
+		opts.BundlesAll = false
 	}
 	defer app.Streams.Waiting("Running the app to find its stacks", app.Clock)()
 	asm, err := synth.Run(ctx, opts)

@@ -29,6 +29,7 @@ var readOtherWords = []string{
 	"secrets.handlerFailure",
 	// the events of a user's log
 	"evidence.invocationsOf", "evidence.isForAnother", "evidence.linesOf", "evidence.matches", "evidence.names",
+	"functionlogs.ShowInvocation", "functionlogs.StartedRequest",
 }
 
 // readNames lists the functions that look for something in our messages that a rewording keeps.

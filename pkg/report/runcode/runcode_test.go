@@ -12,7 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-const worker = "arn:aws:lambda:us-east-1:444455556666:function:worker"
+const (
+	worker   = "arn:aws:lambda:us-east-1:444455556666:function:worker"
+	rule     = "AWS::Events::Rule"
+	schedule = "AWS::Scheduler::Schedule"
+)
 
 func deployed(t *testing.T, typeName, properties string) Deployed {
 	t.Helper()
@@ -65,7 +69,7 @@ func TestATriggerWithoutOneKnownCallIsRefused(t *testing.T) {
 }
 
 func TestSecretsAndLoadersAreLeftOutOfVariables(t *testing.T) {
-	v := FunctionVariables(deployed(t, Function, `{"Environment": {"Variables": {
+	v := FunctionVariables(deployed(t, "AWS::Lambda::Function", `{"Environment": {"Variables": {
 		"TABLE": "$(orders)", "LIMIT": "10", "SECRET_ARN": "arn:aws:secretsmanager:eu-west-1:111122223333:secret:db", "ENV": "dev", "NODE_ENV": "test",
 		"GIT_SHA": "4f2a", "2FA": "on",
 		"A": "***", "B": "{{resolve:secretsmanager:db}}", "DB_PASSWORD": "made-up-password",

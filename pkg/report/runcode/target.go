@@ -14,21 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
-
-// Function is the type of the resources that have variables.
-const Function = "AWS::Lambda::Function"
-
-const (
-	alias        = "AWS::Lambda::Alias"
-	stateMachine = "AWS::StepFunctions::StateMachine"
-	rule         = "AWS::Events::Rule"
-	schedule     = "AWS::Scheduler::Schedule"
-)
-
-// Invocable lists the types of the resources that have a Target.
-var Invocable = []string{Function, alias, stateMachine, rule, schedule}
 
 // Deployed is a resource with its entry in the state.
 type Deployed struct {
@@ -37,6 +25,16 @@ type Deployed struct {
 	// Address names the resource in messages.
 	Address string
 	Entry   *state.Resource
+}
+
+// IsFunction reports whether the resource has variables and a log of its own.
+func (r Deployed) IsFunction() bool { return resourcetype.Of(r.Entry.ResourceType).IsFunction }
+
+// IsInvocable reports whether the resource has a Target.
+func (r Deployed) IsInvocable() bool { return r.invoked() != 0 }
+
+func (r Deployed) invoked() resourcetype.Invocation {
+	return resourcetype.Of(r.Entry.ResourceType).Invoked
 }
 
 // Target is a function or a state machine, and the input to call it with.
@@ -60,15 +58,17 @@ type Call struct {
 	Others []Deployed
 }
 
-// TargetOf returns what invoking a resource of an Invocable type calls. Errors are diag.Diagnostics.
+// TargetOf returns what invoking an invocable resource calls. Errors are diag.Diagnostics.
 func TargetOf(r Deployed, c Call) (Target, error) {
 	t := Target{Name: r.Entry.PhysicalID, Account: r.Stack.Account, Region: r.Stack.Region, Input: c.Payload}
 
-	switch r.Entry.ResourceType {
-	case rule, schedule:
+	switch r.invoked() {
+	case resourcetype.AsRule, resourcetype.AsSchedule:
 		return targetOfTrigger(r, c)
-	case stateMachine:
-		t.StateMachine, t.Express = true, isExpress(r)
+	case resourcetype.AsStateMachine:
+		t.StateMachine = true
+		t.Express = isExpress(r)
+	case resourcetype.AsFunction:
 	}
 
 	if state.HidesSecret(t.Name) {
@@ -120,7 +120,7 @@ func configuredInput(r Deployed, settings map[string]any, c Call) ([]byte, error
 	switch {
 	case state.HidesSecret(input):
 		return nil, refuse(r, "its input has a secret, which the state does not store", usePayload)
-	case hasInput && r.Entry.ResourceType == schedule:
+	case hasInput && r.invoked() == resourcetype.AsSchedule:
 		// https://docs.aws.amazon.com/scheduler/latest/UserGuide/managing-schedule-context-attributes.html
 		return []byte(strings.NewReplacer(
 			"<aws.scheduler.schedule-arn>", source, "<aws.scheduler.scheduled-time>", when,
@@ -137,8 +137,9 @@ func configuredInput(r Deployed, settings map[string]any, c Call) ([]byte, error
 		"version": "0", "id": c.ID, "detail-type": "Scheduled Event", "source": "aws.events", "account": r.Stack.Account,
 		"time": when, "region": r.Stack.Region, "resources": []string{source}, "detail": map[string]any{},
 	}
-	if r.Entry.ResourceType == schedule {
-		event["source"], event["detail"] = "aws.scheduler", "{}"
+	if r.invoked() == resourcetype.AsSchedule {
+		event["source"] = "aws.scheduler"
+		event["detail"] = "{}"
 	}
 
 	return json.Marshal(event)

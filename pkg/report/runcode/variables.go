@@ -52,7 +52,7 @@ func VariablesOf(values map[string]any) Variables {
 			text = strings.TrimSpace(string(encoded))
 		}
 
-		place := resourcetype.Place{Type: Function, Path: []string{"Environment", "Variables", name}}
+		place := resourcetype.Place{Path: []string{"Environment", "Variables", name}}
 
 		switch {
 		case state.HidesSecret(text), resourcetype.SensitivityOf(place, text) == resourcetype.SecretText:

@@ -184,6 +184,8 @@ type Facts struct {
 	// IsFunction is true for Lambda functions. They run under the IAM role in their Role property, may join a VPC, and can handle custom
 	// resources.
 	IsFunction bool
+	// Invoked says how `slipway invoke` runs the resource.
+	Invoked Invocation
 	// UpdateSwitchesCode is true if updating the resource changes the code that a live workload runs.
 	UpdateSwitchesCode bool
 	// IsAlarm is true if the physical ID is the name of a CloudWatch alarm. A rollout's bake step, which watches alarms for a time, watches

@@ -203,3 +203,14 @@ type ConsolePage struct {
 	// strings.NewReplacer. For example, {"%3A", ":"} leaves colons unescaped.
 	Recode []string
 }
+
+// Invocation is a way to run a resource's code. The zero value means that the resource has none.
+type Invocation int
+
+// A function is called, and a state machine is started. A rule and a schedule stand for their target.
+const (
+	AsFunction Invocation = iota + 1
+	AsStateMachine
+	AsRule
+	AsSchedule
+)

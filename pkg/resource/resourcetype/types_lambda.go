@@ -3,6 +3,7 @@ package resourcetype
 var lambdaTypes = []Facts{
 	{
 		Type:               "AWS::Lambda::Alias",
+		Invoked:            AsFunction,
 		UniqueBy:           []string{"Name", "FunctionName"},
 		ARNIsOfPart:        true,
 		NotReadBack:        []Unverified{{"ProvisionedConcurrencyConfig", scaled}},
@@ -62,6 +63,7 @@ var lambdaTypes = []Facts{
 		Console:            ConsolePage{Path: "lambda/home?region={region}#/functions/{id}"},
 		NoSideEffects:      []string{"Code"},
 		IsFunction:         true,
+		Invoked:            AsFunction,
 		ReplacedByValue:    []ValueRule{{"DurableConfig", IfAddedOrRemoved}},
 		UpdateSwitchesCode: true,
 		Network:            Network{CreatedWithoutRoutes: true},

@@ -151,6 +151,7 @@ var otherTypesDToF = []Facts{
 	},
 	{
 		Type:      "AWS::Events::Rule",
+		Invoked:   AsRule,
 		Name:      NameRule{Property: "Name", MaxLen: 64},
 		Removals:  []Removal{{Source: handler("events", "aws-events-rule"), Resets: values{"State": "ENABLED"}}},
 		Attribute: ruleAttribute,

@@ -14,6 +14,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::SageMaker::EndpointPolicy", Slots: []Slot{{On: "EndpointArn"}}},
 	{
 		Type:     "AWS::Scheduler::Schedule",
+		Invoked:  AsSchedule,
 		UniqueBy: []string{"Name", "GroupName"},
 		Unsent:   []string{"Target.EventBridgePutEventsV2Parameters", "Target.EventBridgePutRawEventsParameters"},
 		Name:     NameRule{Property: "Name", MaxLen: 64},
@@ -81,6 +82,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::SSO::PermissionSet", Access: Access{Form: PermissionSet}},
 	{
 		Type:         "AWS::StepFunctions::StateMachine",
+		Invoked:      AsStateMachine,
 		Name:         NameRule{Property: "StateMachineName", MaxLen: 80},
 		IDAttributes: []string{"Arn"},
 		Removals: []Removal{

@@ -162,7 +162,8 @@ func explain(t runcode.Target, action string, err error) error {
 	case status >= http.StatusBadRequest && status < http.StatusInternalServerError:
 		d.Next = "Correct that, and repeat the command."
 	default:
-		d.Code, d.Summary = "invocation_unknown", "it is not known whether "+t.Name+" has run"
+		d.Code = "invocation_unknown"
+		d.Summary = "it is not known whether " + t.Name + " has run"
 		d.Next = "Look at its log before you invoke it again."
 	}
 
