@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
@@ -16,7 +17,7 @@ import (
 // deployedCode is what the address of invoke or exec refers to.
 type deployedCode struct {
 	address string
-	// stack is the stack of the address, and isStack is true if the address names nothing within it.
+	// stack is the first stack of the address, and isStack is true if the address names nothing within it.
 	stack     addrs.StackRef
 	isStack   bool
 	resources []runcode.Deployed
@@ -26,9 +27,13 @@ type deployedCode struct {
 func (b *backend) deployedCodeAt(ctx context.Context, address string) (deployedCode, error) {
 	code := deployedCode{address: address, states: deployedStates{}}
 
-	sources, places, err := b.sourcesAt(ctx, code.states, address, false)
+	sources, places, err := b.sourcesAt(ctx, code.states, address)
 	if err != nil {
 		return code, err
+	}
+
+	if len(places) > 1 && places[0].Whole {
+		return code, refuseSeveralStacks(address, places)
 	}
 
 	code.resources = code.withEntries(sources)
@@ -36,6 +41,19 @@ func (b *backend) deployedCodeAt(ctx context.Context, address string) (deployedC
 	code.stack, err = b.addresses.Pinned(ctx, places[0])
 
 	return code, err
+}
+
+func refuseSeveralStacks(address string, places []locate.Place) error {
+	if places[0].Declared != nil {
+		declared := collections.Map(places, func(p locate.Place) *assembly.Stack { return p.Declared })
+		if err := locate.RefuseStage(declared, address); err != nil {
+			return err
+		}
+	}
+
+	names := collections.Map(places, func(p locate.Place) string { return addrs.InCommand(p.Stack) })
+
+	return refusal("ambiguous_stack", address+" matches several stacks", "Name one of them: "+locate.Abridged(names)+".")
 }
 
 func (c deployedCode) withEntries(sources []functionlogs.Source) (resources []runcode.Deployed) {

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/report/runcode"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 func newExec(inv *invocation) *cobra.Command {
@@ -95,7 +96,7 @@ func findVariables(ctx context.Context, inv *invocation, address string) (found 
 		return found, err
 	}
 
-	v, err := code.variables(inv.Streams)
+	stack, v, err := code.variables(inv.Streams)
 	if err != nil {
 		return found, err
 	}
@@ -108,29 +109,29 @@ func findVariables(ctx context.Context, inv *invocation, address string) (found 
 		inv.Streams.Notice("Leaving out variables that change how programs load: %s.", views.Clean(strings.Join(v.Loaders, ", ")))
 	}
 
-	found.values = collections.Merge(v.Values, map[string]string{"AWS_REGION": code.stack.Region})
+	found.values = collections.Merge(v.Values, map[string]string{"AWS_REGION": stack.Region})
 	if b.plane.Capabilities().Simulation == nil {
-		found.account = code.stack.Account
+		found.account = stack.Account
 	}
 
 	return found, nil
 }
 
 // variables returns those of the function, or the outputs of the stack, that the address names.
-func (c deployedCode) variables(streams *views.Streams) (runcode.Variables, error) {
+func (c deployedCode) variables(streams *views.Streams) (addrs.StackRef, runcode.Variables, error) {
 	if c.isStack {
 		outputs := storedOutputs(c.states[c.stack])
 		withoutGenerated(streams, map[string]map[string]any{"": outputs})
 
-		return runcode.VariablesOf(outputs), nil
+		return c.stack, runcode.VariablesOf(outputs), nil
 	}
 
 	function, err := c.one("function", runcode.Deployed.IsFunction)
 	if err != nil {
-		return runcode.Variables{}, err
+		return c.stack, runcode.Variables{}, err
 	}
 
-	return runcode.FunctionVariables(function), nil
+	return function.Stack, runcode.FunctionVariables(function), nil
 }
 
 func printVariables(inv *invocation, values map[string]string) error {

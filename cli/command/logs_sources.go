@@ -22,7 +22,7 @@ func (b *backend) logSources(ctx context.Context, addresses []string) (all []fun
 		return functionlogs.WithoutTraffic(all), err
 	}
 	for _, address := range addresses {
-		sources, _, err := b.sourcesAt(ctx, states, address, true)
+		sources, _, err := b.sourcesAt(ctx, states, address)
 		if err != nil {
 			return nil, err
 		}
@@ -31,8 +31,8 @@ func (b *backend) logSources(ctx context.Context, addresses []string) (all []fun
 	return all, nil
 }
 
-// sourcesAt returns the deployed resources that an address refers to, and their stacks. It may name a Stage or a glob if several is true.
-func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address string, several bool) ([]functionlogs.Source, []locate.Place, error) {
+// sourcesAt returns the deployed resources that an address refers to, and their stacks.
+func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address string) ([]functionlogs.Source, []locate.Place, error) {
 	find := func(places ...locate.Place) ([]functionlogs.Source, error) {
 		sources, err := b.sourcesIn(ctx, states, places)
 		if err != nil || places[0].Whole {
@@ -44,7 +44,7 @@ func (b *backend) sourcesAt(ctx context.Context, states deployedStates, address 
 		sources, err := find(p)
 		return len(sources) > 0, err
 	}
-	places, err := b.addresses.Places(ctx, locate.Query{Several: several, Deployed: true, Contains: contains}, address)
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Deployed: true, Contains: contains}, address)
 	if err != nil {
 		return nil, nil, err
 	}
