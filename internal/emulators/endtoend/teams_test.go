@@ -120,7 +120,7 @@ func (c *company) standInForSubjects(subjects map[string]string) {
 		if trust := trustOf(name); !strings.Contains(trust, `"repo:_acme/`+subject+`"`) {
 			c.t.Errorf("%s does not trust the subject %s: %s", name, subject, trust)
 		}
-		c.must(errorOf(roles.UpdateAssumeRolePolicy(c.t.Context(), &iam.UpdateAssumeRolePolicyInput{RoleName: &name, PolicyDocument: new(trustOf("web-team"))})))
+		c.must(errorOf(roles.UpdateAssumeRolePolicy(c.t.Context(), &iam.UpdateAssumeRolePolicyInput{RoleName: &name, PolicyDocument: new(trustOf("platform-team"))})))
 	}
 }
 
