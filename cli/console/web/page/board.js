@@ -54,7 +54,9 @@ function activityLine(a) {
 /** @param {Cell} cell @param {string} environment @param {number} now */
 function cellOf({ running, activity, frozen, drifted }, environment, now) {
   const label = frozen && html` <span class="label">frozen</span>`;
-  const drift = drifted && html`<p><span><a class="plain" href=${href({ status: "drifted" })}>${badge("drifted", `${drifted} with drift`)}</a></span></p>`;
+  const drift =
+    drifted &&
+    html`<p><span><a class="plain" href=${href({ status: "drifted" })}>${badge("drifted", `${drifted} with drift`)}</a></span></p>`;
   const lines = running.map((r, i) => runningLine(r, running.length > 1, now, i === 0 && label));
   return html`<td data-environment=${environment}><div>
     ${lines.length ? lines : html`<p><span><small>not deployed</small>${label}</span></p>`}
@@ -96,7 +98,8 @@ function textsOf({ stacks, place: where, cells }) {
 /** The deploys and uploads that belong to no cell. @param {Data["requests"]} requests */
 function requestList(requests = []) {
   const items = requests.map(
-    (r) => html`<li class="notice ${tone(r.standing)}">${badge(r.standing)} <a href=${href({ run: r.run })}>${r.about}</a> ${r.text}.${nextStep(r)}</li>`,
+    (r) =>
+      html`<li class="notice ${tone(r.standing)}">${badge(r.standing)} <a href=${href({ run: r.run })}>${r.about}</a> ${r.text}.${nextStep(r)}</li>`,
   );
   return items.length > 0 && html`<ol class="group" aria-label="Other deploys and uploads">${items}</ol>`;
 }

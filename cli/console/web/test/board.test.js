@@ -180,7 +180,7 @@ test("a control plane's board follows by itself, with one query for each change"
     const fleet = new Fleet();
     const failure = { code: "not_admitted", summary: "the control plane does not allow this" };
     const { root } = fleet.run(ref("web-shop"), 0, { result: "FAILED", failure }, null);
-    for (const header of fleet.headers) header.audit = { principal: "inbox/web" };
+    for (const header of fleet.headers) Object.assign(header, { audit: { principal: "inbox/web" } });
     await own.tell(fleet);
     const upload = page.getByLabel("Other deploys and uploads").getByRole("link", { name: "inbox/web" });
     assert.match((await upload.getAttribute("href")) ?? "", new RegExp(root));
