@@ -79,17 +79,21 @@ func addAddressFlags(fs *pflag.FlagSet, a *cdkapp.Flags) {
 	shown.Annotations[flagGroup] = []string{groupSelection}
 }
 
-// forSelection returns flags with which only the named stacks and their dependencies have to be complete. A control plane reads the whole
-// cloud assembly, so all stacks count there.
+// forSelection returns flags with which only the named stacks and their dependencies have to be complete. For a control plane, the app
+// still bundles the assets of all stacks.
 func forSelection(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
-	if len(patterns) == 0 || b.plane.Capabilities().Reports != nil || b.selector.Scope.Account != "" {
+	if len(patterns) == 0 {
 		return a
 	}
 
 	a.Patterns = patterns
+	a.BundlesAll = b.plane.Capabilities().Reports != nil
 	a.Needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+		asm.AssignAccount(b.selector.Scope.Account)
+
+		opts := b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All, Account: b.selector.Scope.Account})
 		expanded := collections.Map(patterns, func(pattern string) string { return assembly.ExpandStage(asm.Stacks, pattern) })
-		stacks, _, err := assembly.Select(asm, expanded, b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
+		stacks, _, err := assembly.Select(asm, expanded, opts)
 
 		return stacks, err
 	}

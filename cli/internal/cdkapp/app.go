@@ -134,7 +134,7 @@ func (app *App) lockAssembly(ctx context.Context, opts synth.Options, ready, lea
 func (app *App) synthOptions(ctx context.Context, plane Plane, a Flags) (opts synth.Options, err error) {
 	opts = synth.Options{App: a.App, Output: a.Output, Account: app.Account, Region: app.Region, Env: a.environment(), Needed: a.Needed}
 	opts.Patterns = a.Patterns
-	opts.BundlesAll = a.bundlesAll || a.Output != ""
+	opts.BundlesAll = a.BundlesAll || a.Output != ""
 	opts.StackName = app.TemplateStack
 	a.InPreview(a.Preview)
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {

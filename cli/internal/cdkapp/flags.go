@@ -31,8 +31,8 @@ type Flags struct {
 	// Needed selects the stacks that must be complete, and Patterns are the user's names for them; see synth.Options.
 	Needed   func(*assembly.Assembly) ([]*assembly.Stack, error)
 	Patterns []string
-	// bundlesAll is true if the command leaves all assets for a later one, although it needs none.
-	bundlesAll bool
+	// BundlesAll is true if the app bundles the assets of stacks that are not needed too.
+	BundlesAll bool
 	// Meanwhile is an optional function that runs concurrently with the app.
 	Meanwhile func(context.Context) error
 }
@@ -74,6 +74,6 @@ func (a Flags) ForDestroy() Flags {
 
 // ForList returns the flags with which list runs the app.
 func (a Flags) ForList() Flags {
-	a.bundlesAll = true
+	a.BundlesAll = true
 	return a.ForDestroy()
 }

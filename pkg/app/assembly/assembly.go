@@ -29,6 +29,8 @@ type Assembly struct {
 
 	files     files
 	documents []string
+	// declared has what Stacks had before Confine, or is nil.
+	declared []*Stack
 	// templates has a function for each path that ReadTemplate was called with.
 	templates *sync.Map
 }

@@ -1,9 +1,9 @@
 package assembly
 
 import (
-	"bytes"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
@@ -15,21 +15,49 @@ func (a *Assembly) IsWhole() bool {
 	return len(a.Missing) == 0 && unique(a.Stacks) == nil && !slices.ContainsFunc(a.Stacks, isUnbundled)
 }
 
-// dummyValues are what the CDK puts into a template while a lookup has no result.
-var dummyValues = []string{"dummy-value-for-", `"vpc-12345"`, `"s-12345"`, `"p-12345"`, `"sg-12345678"`, `"ami-1234"`, `"dummy1a"`, `"DUMMY"`}
+// dummyValues has what the CDK puts into a template while a lookup has no result, by the lookup's provider.
+var dummyValues = map[string][]string{
+	"ami":                {`"ami-1234"`},
+	"availability-zones": {`"dummy1a"`},
+	"hosted-zone":        {`"DUMMY"`, `/DUMMY"`},
+	"key-provider":       {"1234abcd-12ab-34cd-56ef-1234567890ab"},
+	"security-group":     {`"sg-12345678"`},
+	"ssm":                {"dummy-value-for-"},
+	"vpc-provider":       {`"vpc-12345"`, `"s-12345"`, `"p-12345"`, `"dummy1a"`},
+}
 
 // LacksContext reports whether a missing lookup may concern a stack. That is so if the lookup is for the stack's account and region, or if
-// the stack's template has a dummy value, which the app may have passed on from another stack.
+// one of the stack's templates has the lookup's dummy value, which the app may have passed on from another stack.
 func (a *Assembly) LacksContext(s *Stack) bool {
-	isForStack := func(m MissingContext) bool {
+	var dummies []string
+
+	for _, m := range a.Missing {
 		account, _ := m.Props["account"].(string)
 		region, _ := m.Props["region"].(string)
+		if (account == "" || account == s.Account) && (region == "" || partition.Region(region) == s.Region) {
+			return true
+		}
 
-		return (account == "" || account == s.Account) && (region == "" || partition.Region(region) == s.Region)
+		dummies = append(dummies, dummyValues[m.Provider]...)
 	}
-	isInTemplate := func(dummy string) bool { return bytes.Contains(s.Template, []byte(dummy)) }
 
-	return len(a.Missing) > 0 && (slices.ContainsFunc(a.Missing, isForStack) || slices.ContainsFunc(dummyValues, isInTemplate))
+	return a.mayMention(s, collections.SortUnique(dummies))
+}
+
+// WithDependencies returns the stacks, followed by all stacks that they depend on.
+func WithDependencies(stacks []*Stack) []*Stack {
+	var all []*Stack
+
+	seen := map[*Stack]bool{}
+	for open := slices.Clone(stacks); len(open) > 0; open = open[1:] {
+		if stack := open[0]; !seen[stack] {
+			seen[stack] = true
+			all = append(all, stack)
+			open = append(open, stack.Dependencies()...)
+		}
+	}
+
+	return all
 }
 
 // Confine makes an assembly from ReadPartial usable for some stacks, which must include their dependencies. It returns an error if those
@@ -44,6 +72,9 @@ func (a *Assembly) Confine(needed []*Stack) error {
 		return a.CheckContext()
 	}
 
+	isUnbundled := a.unbundledTest()
+
+	a.declared = slices.Clone(a.Stacks)
 	a.Stacks = slices.DeleteFunc(a.Stacks, func(s *Stack) bool {
 		return slices.ContainsFunc(needed, func(n *Stack) bool { return n != s && n.Name == s.Name && n.Env() == s.Env() })
 	})
@@ -52,18 +83,27 @@ func (a *Assembly) Confine(needed []*Stack) error {
 		switch {
 		case a.LacksContext(s):
 			s.unsupported = append(s.unsupported, diag.From(a.CheckContext())...)
-		case !a.Bundled([]*Stack{s}):
+		case isUnbundled(s):
 			s.unsupported = append(s.unsupported, notBundled(s))
 		}
 	}
 
 	a.Missing = nil
 
-	if !a.Bundled(needed) {
+	if slices.ContainsFunc(needed, isUnbundled) {
 		return Supported(needed)
 	}
 
 	return nil
+}
+
+// Declared returns the stacks of the manifests, including those that [Assembly.Confine] has removed.
+func (a *Assembly) Declared() []*Stack {
+	if a.declared != nil {
+		return a.declared
+	}
+
+	return a.Stacks
 }
 
 func notBundled(s *Stack) diag.Diagnostic {

@@ -26,6 +26,11 @@ func ReadFS(fsys fs.FS) (*Assembly, error) {
 	return read(fsRoot, files{fsys: fsys, root: fsRoot}, false)
 }
 
+// ReadPartialFS is to ReadFS what ReadPartial is to Read.
+func ReadPartialFS(fsys fs.FS) (*Assembly, error) {
+	return read(fsRoot, files{fsys: fsys, root: fsRoot}, true)
+}
+
 // Rel returns a path relative to the assembly's Dir, with forward slashes.
 func (a *Assembly) Rel(path string) (string, error) {
 	rel, err := filepath.Rel(a.Dir, path)

@@ -33,32 +33,47 @@ func (r *reader) skipsUnbundled(manifest string, f fileAsset) bool {
 //
 // Include the stacks' dependencies in the argument, because the name of an export can be derived from an asset's hash.
 func (a *Assembly) Bundled(stacks []*Stack) bool {
+	return !slices.ContainsFunc(stacks, a.unbundledTest())
+}
+
+// unbundledTest returns a function that reports whether a stack lacks an asset, or has the placeholder of another stack's.
+func (a *Assembly) unbundledTest() func(*Stack) bool {
 	var placeholders []string
 	for _, s := range a.Stacks {
 		placeholders = append(placeholders, s.unbundled...)
 	}
-	if len(placeholders) == 0 {
+
+	return func(s *Stack) bool { return len(s.unbundled) > 0 || a.mayMention(s, placeholders) }
+}
+
+// mayMention reports whether a stack's template or one of its nested templates contains one of the texts, or can't be read.
+func (a *Assembly) mayMention(s *Stack, texts []string) bool {
+	if len(texts) == 0 {
+		return false
+	}
+
+	mentions := func(template []byte) bool {
+		return slices.ContainsFunc(texts, func(text string) bool { return bytes.Contains(template, []byte(text)) })
+	}
+	if mentions(s.Template) {
 		return true
 	}
-	hasPlaceholder := func(template []byte) bool {
-		return slices.ContainsFunc(placeholders, func(hash string) bool { return bytes.Contains(template, []byte(hash)) })
-	}
-	for _, s := range stacks {
-		if len(s.unbundled) > 0 || hasPlaceholder(s.Template) {
-			return false
+
+	for _, source := range s.files {
+		if !isTemplate(source.path) {
+			continue
 		}
-		for _, source := range s.files {
-			if !isTemplate(source.path) {
-				continue
-			}
-			path, err := resolve(a.Dir, source.dir, source.path, "")
-			if err != nil {
-				return false
-			}
-			if nested, err := a.ReadFile(path); err != nil || hasPlaceholder(nested) {
-				return false
-			}
+
+		path, err := resolve(a.Dir, source.dir, source.path, "")
+		if err != nil {
+			return true
+		}
+
+		nested, err := a.ReadFile(path)
+		if err != nil || mentions(nested) {
+			return true
 		}
 	}
-	return true
+
+	return false
 }

@@ -107,14 +107,7 @@ func (s *session) confined(asm *assembly.Assembly) (*assembly.Assembly, error) {
 
 // needed returns the stacks that the caller needs, together with their dependencies.
 func (s *session) needed(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-	open, err := s.opts.Needed(asm)
-	var all []*assembly.Stack
-	for seen := map[*assembly.Stack]bool{}; len(open) > 0; open = open[1:] {
-		if stack := open[0]; !seen[stack] {
-			seen[stack] = true
-			all = append(all, stack)
-			open = append(open, stack.Dependencies()...)
-		}
-	}
-	return all, err
+	stacks, err := s.opts.Needed(asm)
+
+	return assembly.WithDependencies(stacks), err
 }

@@ -99,7 +99,7 @@ func TestAFreshCheckoutBundlesTheNamedStacks(t *testing.T) {
 // flawedScript writes an app whose stack Prod lacks a lookup, and whose stacks Blue and Green have one name. Copy has Prod's dummy value.
 const flawedScript = `
 mkdir -p "$CDK_OUTDIR"
-echo '{"Resources": {}}' > "$CDK_OUTDIR/plain.json"
+echo '{"Description": "DUMMY", "Resources": {}}' > "$CDK_OUTDIR/plain.json"
 echo '{"Description": "dummy-value-for-/size", "Resources": {}}' > "$CDK_OUTDIR/dummy.json"
 stack() {
 	echo '"'$1'": {"type": "aws:cloudformation:stack", "environment": "aws://'$2'/eu-west-1", "properties": {"stackName": "'$3'", "templateFile": "'$4'.json"}}'

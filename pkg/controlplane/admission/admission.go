@@ -231,6 +231,9 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 	if err != nil {
 		return request.Request{}, err
 	}
+	if err := confine(asm, stacks, sub); err != nil {
+		return request.Request{}, arch.rootCause(err)
+	}
 	if err := rejectPlaintextSecrets(stacks, s.Parameters); err != nil {
 		return request.Request{}, err
 	}
@@ -252,7 +255,20 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 	return req, err
 }
 
-// uploaded opens the uploaded zip file that has the given SHA-256 digest, and reads the cloud assembly in it.
+// confine refuses an assembly in which the selected stacks are not complete. A refactor and a prune need all stacks, because they act on
+// what has left the app.
+func confine(asm *assembly.Assembly, selected []*assembly.Stack, sub run.Submission) error {
+	switch {
+	case asm.IsWhole():
+		return nil
+	case sub.Command == tasks.Refactor, sub.Options.Group.Prune:
+		return asm.Confine(slices.Clone(asm.Stacks))
+	}
+
+	return asm.Confine(assembly.WithDependencies(selected))
+}
+
+// uploaded opens the uploaded zip file that has the given SHA-256 digest, and reads the cloud assembly in it, which may be partial.
 func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
 		return nil, nil, rejection("invalid_submission", "the submission has no assembly", "it has no assembly digest", "")
@@ -264,7 +280,7 @@ func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive
 	if err := arch.reader.Verify(digest); err != nil {
 		return nil, nil, err
 	}
-	asm, err := arch.assembly()
+	asm, err := arch.assembly(assembly.ReadPartialFS)
 	return arch, asm, err
 }
 

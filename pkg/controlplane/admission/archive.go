@@ -60,8 +60,8 @@ func (d *Desk) open(ctx context.Context, ref upload.Ref) (*archive, error) {
 
 // assembly reads the cloud assembly in the uploaded zip file. It makes the path of each asset relative to the root of the zip file, because
 // the assets are later published from there.
-func (a *archive) assembly() (*assembly.Assembly, error) {
-	asm, err := assembly.ReadFS(a.reader.FS())
+func (a *archive) assembly(read func(fs.FS) (*assembly.Assembly, error)) (*assembly.Assembly, error) {
+	asm, err := read(a.reader.FS())
 	if err != nil {
 		return nil, a.rootCause(err)
 	}

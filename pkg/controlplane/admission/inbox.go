@@ -47,7 +47,7 @@ func (a *uploadAdmission) inbox(ctx context.Context) (request.Request, error) {
 	if err := arch.checkRoot(); err != nil {
 		return request.Request{}, err
 	}
-	asm, err := arch.assembly()
+	asm, err := arch.assembly(assembly.ReadFS)
 	if err != nil {
 		return request.Request{}, err
 	}

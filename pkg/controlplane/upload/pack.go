@@ -69,7 +69,7 @@ func (g *fileCollector) templates() error {
 			return err
 		}
 	}
-	for _, s := range g.asm.Stacks {
+	for _, s := range g.asm.Declared() {
 		if err := g.nested(s, s.NestedTemplates); err != nil {
 			return err
 		}

@@ -1,11 +1,14 @@
 package remote_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/engine/submit"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -65,4 +68,54 @@ func TestARevertReturnsToAStoredVersionWithMissingContext(t *testing.T) {
 	s.must(s.retryOrRevert(ann, nil, &spec.Revert{Environments: []string{"production"}}))
 	s.advanceTo("SUCCEEDED", 1)
 	s.wantSecretIn("222222222222")
+}
+
+func TestALookupOrAnEqualNameOfAnotherStackDoesNotStopACaller(t *testing.T) {
+	stack := func(id, name, account string) string {
+		return `"` + id + `": {"type": "aws:cloudformation:stack", "environment": "aws://` + account + `/us-east-1",
+			"properties": {"stackName": "` + name + `", "templateFile": "template.json"}}`
+	}
+	stacks := []string{stack("Blue", "api", sandbox.DefaultAccount), stack("Green", "api", sandbox.DefaultAccount), stack("Prod", "prod", "222222222222")}
+	dir := testfiles.Dir(t, map[string]string{
+		"template.json": valueTemplate(`"v"`, false),
+		"manifest.json": `{"version": "55.0.0", "artifacts": {` + strings.Join(stacks, ",") + `},
+			"missing": [{"key": "ssm:db-host", "provider": "ssm", "props": {"account": "222222222222", "region": "us-east-1"}}]}`,
+	})
+
+	for _, c := range []struct {
+		stacks  []string
+		prunes  bool
+		refusal string
+	}{
+		{stacks: []string{"Blue"}},
+		{stacks: []string{"Prod"}, refusal: stillMissing},
+		{stacks: []string{"Blue", "Green"}, refusal: "two stacks have one name"},
+		{stacks: []string{"Blue"}, prunes: true, refusal: "two stacks have one name"},
+	} {
+		w := newWorld(t)
+
+		// The caller has not confined the assembly, so only the control plane checks it.
+		asm, err := assembly.ReadPartial(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		sub := run.Submission{Command: runlog.CommandDeploy}
+		if c.prunes {
+			sub.Options.Group = stackgroup.Spec{Name: "shop", Prune: true}
+		}
+
+		selected := slices.DeleteFunc(slices.Clone(asm.Stacks), func(s *assembly.Stack) bool { return !slices.Contains(c.stacks, s.ID) })
+
+		id, err := w.as(ann).Submit(w.ctx, asm, selected, sub)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if c.refusal != "" {
+			w.failed(id, c.refusal)
+		} else if h := w.header(id); h.Result != runlog.ResultSucceeded {
+			t.Errorf("the deploy of %v has ended as %s: %v", c.stacks, h.Result, h.Diagnostics)
+		}
+	}
 }
