@@ -63,9 +63,11 @@ func (s *standIns) serve(w http.ResponseWriter, r *http.Request, c slow.Call) bo
 		fmt.Fprintf(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>%s</Account><UserId>AROA:test</UserId>
 			<Arn>arn:aws:sts::%[1]s:assumed-role/%s/test</Arn></GetCallerIdentityResult></GetCallerIdentityResponse>`, s.id, deployer)
 	case c.Service == "cloudcontrolapi" && !s.emulatedCloud:
-		if err := s.control(w, r, c); err != nil {
-			faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "InvalidRequestException", err.Error())
-		}
+		s.slow.ServeFrom(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if err := s.control(w, r, c); err != nil {
+				faultproxy.Refuse(w, r, c.Body, http.StatusBadRequest, "InvalidRequestException", err.Error())
+			}
+		}), w, r)
 	default:
 		return false
 	}

@@ -39,6 +39,7 @@ type Account struct {
 	identities    identities
 	rates         rates
 	usage         usage
+	requests      requests
 	rules         []rule
 }
 
@@ -63,16 +64,21 @@ func New(proxy *faultproxy.Proxy, clk clock.Clock) *Account {
 		containers:    containers{definitions: map[string]string{}, services: map[string]*service{}},
 		distributions: distributions{}, functions: functions{}, mappings: mappings{},
 		identities: identities{attached: map[attachment]bool{}, granted: map[string]time.Time{}},
+		requests:   requests{open: map[string]bool{}},
 		rates:      newRates(), usage: usage{reserved: map[string]int{}},
 	}
 	a.rules = []rule{
 		&a.rates, &a.usage, &a.containers, a.distributions, a.functions, a.mappings, &a.identities, &pending{}, &interfaces{users: map[string]user{}},
+		&a.requests,
 	}
 	return a
 }
 
 // ServeHTTP implements http.Handler.
-func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.ServeFrom(a.next, w, r) }
+
+// ServeFrom is like ServeHTTP, with a stand-in in place of the emulator.
+func (a *Account) ServeFrom(next http.Handler, w http.ResponseWriter, r *http.Request) {
 	c := Read(r)
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -84,7 +90,7 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	recorded := httptest.NewRecorder()
-	a.next.ServeHTTP(recorded, r)
+	next.ServeHTTP(recorded, r)
 	answer := response{status: recorded.Code, body: recorded.Body.Bytes()}
 	for _, rule := range a.rules {
 		rule.follow(c, &answer, now)

@@ -89,7 +89,7 @@ func TestAWaveIsWiderOnlyIfNoServiceGetsMoreAtOnce(t *testing.T) {
 	}{
 		"two services":            {types: []string{queue, topic}, want: 64},
 		"one service":             {types: []string{queue}, want: 40},
-		"Cloud Control":           {types: []string{queue, topic}, cloudControl: true, want: 40},
+		"Cloud Control":           {types: []string{queue, topic}, cloudControl: true, want: 20},
 		"a concurrency of 40":     {types: []string{queue, topic}, concurrency: 40, want: 40},
 		"a concurrency of 50":     {types: []string{queue, topic}, concurrency: 50, want: 50},
 		"a concurrency beyond 64": {types: []string{queue, topic}, concurrency: 100, want: 64},

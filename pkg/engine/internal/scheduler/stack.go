@@ -69,6 +69,8 @@ type StackTurn struct {
 	inputs map[string]runstore.OperationInput
 	// writers maps each parent that the wave changes to the operation whose provisioner does so.
 	writers map[string]string
+	// atCloudControl has the keys of sequenceOf for the operations that count towards maxCloudControl.
+	atCloudControl map[string]bool
 }
 
 // Decide confirms the lock, folds results, saves the state, and chooses the next wave.
@@ -225,7 +227,7 @@ func (s *StackTurn) advance(ctx context.Context) (plan.Wave, error) {
 			}
 		}
 		if !ended {
-			return next, nil
+			return s.limitCloudControl(ctx, next, opts), nil
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.
 		return link, false
 	}
 	in, err := s.resolve(ctx, planned, true)
-	if err != nil || in.Signals != nil || !s.claimParent(head, in.Parent()) {
+	if err != nil || in.Signals != nil || !s.admitToCloudControl(head, in) || !s.claimParent(head, in.Parent()) {
 		return link, false
 	}
 	in.Properties = nil

@@ -37,12 +37,21 @@ func (s *StackTurn) oneWriterAtATime(ctx context.Context, next plan.Wave, opts p
 	for _, id := range next.Start {
 		writes := s.settingWrites(ctx, id)
 		if slices.ContainsFunc(writes, func(w settingWrite) bool { return slices.ContainsFunc(begun, w.overlaps) }) {
-			next.Waiting++
 			continue
 		}
 		start = append(start, id)
 		begun = append(begun, writes...)
 	}
+	return s.startOnly(next, start, opts)
+}
+
+// startOnly returns a wave in which all but some of the starts wait for a running operation.
+func (s *StackTurn) startOnly(next plan.Wave, start []string, opts plan.Options) plan.Wave {
+	if len(start) == len(next.Start) {
+		return next
+	}
+
+	next.Waiting += len(next.Start) - len(start)
 	next.Start = start
 
 	if len(next.Start)+len(next.Poll) == 0 {

@@ -72,12 +72,7 @@ func (s *StackTurn) staysWithSDK(in runstore.OperationInput) bool {
 		return false
 	}
 
-	recorded := in.Route
-	if in.Creates() && recorded == provider.RouteSDK {
-		recorded = ""
-	}
-	_, route, err := s.Writer.Live.Providers.For(in.Operation.Type, recorded, provider.Given(in.Operation.Type, in.Properties))
-	return err == nil && route == provider.RouteSDK
+	return s.firstRoute(in) == provider.RouteSDK
 }
 
 // unfinishedRound reports whether the round of polls needs another wave. due has the operations that were due, and left has those that
