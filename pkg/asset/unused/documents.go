@@ -58,7 +58,9 @@ type storedRequest struct {
 // bucket reads the files in a state bucket that can refer to assets. It caches what it has read, and reads a file again only if it has
 // changed.
 type bucket struct {
-	objects    objectstore.Store
+	objects objectstore.Store
+	// names are those of the assets that may be deleted, and candidates finds them in a text.
+	names      []string
 	candidates assetname.Set
 	documents  map[string]*document
 }

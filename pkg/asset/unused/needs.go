@@ -59,7 +59,8 @@ func (l listing) has(key string) bool {
 
 // needs determines which assets are needed. It lists the bucket, and reads the documents that can refer to assets.
 func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
-	infos, err := b.objects.List(ctx, "", objectstore.Bounds{})
+	withoutHistory := objectstore.Bounds{Folders: []string{layout.RunFolder.Prefix(), layout.LogPrefix}}
+	infos, err := b.objects.List(ctx, "", withoutHistory)
 	if err != nil {
 		return nil, fmt.Errorf("listing the state bucket: %w", err)
 	}
@@ -98,6 +99,12 @@ func (b bucket) needs(ctx context.Context, now time.Time) (*needs, error) {
 			b.addStack(n, all, info.Key)
 		}
 	}
+
+	// The runs are most of a bucket, and can only show that a further asset is needed.
+	if !slices.ContainsFunc(b.names, func(name string) bool { return !n.keys[assetname.Key(name)] }) {
+		return n, nil
+	}
+
 	return n, b.addRuns(ctx, n, all, runs, now)
 }
 
@@ -153,6 +160,14 @@ func (b bucket) addStack(n *needs, all listing, key string) {
 // addRuns marks the assets of certain runs (past commands, such as deploys) as needed. These are the runs whose IDs are in the "runs" set,
 // all recent runs, and the runs whose saved plans can still be deployed.
 func (b bucket) addRuns(ctx context.Context, n *needs, all listing, runs map[string]bool, now time.Time) error {
+	infos, err := b.objects.List(ctx, layout.RunFolder.Prefix(), objectstore.Bounds{})
+	if err != nil {
+		return fmt.Errorf("listing the runs in the state bucket: %w", err)
+	}
+	for _, info := range infos {
+		all[info.Key] = info
+	}
+
 	inUse := func(info objectstore.Info) bool {
 		return now.Sub(info.LastModified) <= recent || runs[runID().FindString(info.Key)]
 	}

@@ -27,12 +27,13 @@ type StateBucket struct {
 
 // needs determines which assets any of the state buckets needs, and sets f.StateBuckets. It returns an error if it can't read its own
 // bucket. Another bucket's error is stored in the entry of that bucket.
-func (f *Found) needs(ctx context.Context, own objectstore.Store, candidates assetname.Set, now time.Time) (*needs, error) {
+func (f *Found) needs(ctx context.Context, own objectstore.Store, names []string, now time.Time) (*needs, error) {
+	candidates := assetname.NewSet(names)
 	search := func(name string, objects objectstore.Store) (*needs, error) {
 		if f.read[name] == nil {
 			f.read[name] = map[string]*document{}
 		}
-		return bucket{objects: objects, candidates: candidates, documents: f.read[name]}.needs(ctx, now)
+		return bucket{objects: objects, names: names, candidates: candidates, documents: f.read[name]}.needs(ctx, now)
 	}
 	all, err := search("", own)
 	if err != nil || f.buckets == nil {

@@ -114,7 +114,7 @@ func (f *Found) dropReferenced(ctx context.Context, objects objectstore.Store, n
 	for _, a := range f.Unused {
 		candidates = append(candidates, a.Name)
 	}
-	n, err := f.needs(ctx, objects, assetname.NewSet(candidates), now)
+	n, err := f.needs(ctx, objects, candidates, now)
 	if err != nil {
 		return err
 	}

@@ -93,6 +93,29 @@ func TestOnlyUnreferencedAssetsAreUnused(t *testing.T) {
 	}
 }
 
+func TestTheRunsAreReadOnlyIfAnAssetMayBeUnused(t *testing.T) {
+	objects := &memory.Objects{Now: func() time.Time { return now }}
+	saveStack(t, objects, "cdkd", "web", hash("a")+".zip", &state.AssetUse{})
+
+	if _, err := objects.Put(t.Context(), "slipway/runs/r/request.json", []byte("{}"), objectstore.Condition{}); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]int{"a": 2, "b": 3} {
+		s := memoryStorage{}
+		s.add(hash(name)+".zip", 40*day, false)
+
+		found, err := FindShared(t.Context(), objects, nil, []Storage{s}, now.Add(-30*day), now)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if found.Documents != want {
+			t.Errorf("for asset %s, %d documents were read, want %d", name, found.Documents, want)
+		}
+	}
+}
+
 // saveStack saves a stack that has one parameter with the given value.
 func saveStack(t *testing.T, objects objectstore.Store, prefix, name, value string, assets *state.AssetUse) {
 	t.Helper()
