@@ -3,11 +3,13 @@ package storage
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
@@ -20,33 +22,43 @@ type Assets struct {
 	Objects objectstore.Store
 }
 
-// Prepare computes a Plan for the asset bucket and another for the image repository, and passes each to apply. It returns the names of the
-// bucket and the repository. The result marked is true if the state bucket already has the marker file that records these names. Prepare
-// does not write that file.
-func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) error) (names assetstore.Storage, marked bool, err error) {
+// AssetPlans has what a region's asset storage needs.
+type AssetPlans struct {
+	Names assetstore.Storage
+	// Marked is true if the state bucket has the marker file that records the names. No plan writes that file.
+	Marked bool
+	// Plans are those of the bucket and the repository.
+	Plans []*Plan
+}
+
+// Plan reads the configuration of the asset bucket and the image repository, and returns the changes that they need.
+func (a Assets) Plan(ctx context.Context, cfg aws.Config) (found AssetPlans, err error) {
 	if a.Objects != nil {
-		if names, err = assetstore.Read(ctx, a.Objects, a.Region); err != nil {
-			return names, false, err
+		if found.Names, err = assetstore.Read(ctx, a.Objects, a.Region); err != nil {
+			return found, err
 		}
 	}
-	marked = names != assetstore.Storage{}
-	if !marked {
-		names = assetstore.OwnNames(a.Account, a.Region)
+
+	found.Marked = found.Names != assetstore.Storage{}
+	if !found.Marked {
+		found.Names = assetstore.OwnNames(a.Account, a.Region)
 	}
-	bucket := Bucket{Name: names.Bucket, Region: a.Region, Account: a.Account, Tags: a.Tags, AbortsUploads: true}
-	repository := Repository{Name: names.Repository, Region: a.Region, Account: a.Account, Tags: a.Tags}
-	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.optionalPlan} {
+
+	type planner func(context.Context, aws.Config) (*Plan, error)
+
+	bucket := Bucket{Name: found.Names.Bucket, Region: a.Region, Account: a.Account, Tags: a.Tags, AbortsUploads: true}
+	repository := Repository{Name: found.Names.Repository, Region: a.Region, Account: a.Account, Tags: a.Tags}
+
+	plans, err := parallel.Map([]planner{bucket.Plan, repository.optionalPlan}, func(read planner) (*Plan, error) {
 		p, err := read(ctx, cfg)
-		if marked && (awscall.Status(err) == http.StatusForbidden || err == nil && p.Unknown) {
-			// Access was denied. That is harmless, because a marker file in the state bucket records that the storage is already set up.
-			continue
+		if found.Marked && (awscall.Status(err) == http.StatusForbidden || err == nil && p.Unknown) {
+			// Access was denied. That is harmless, because the marker file records that the storage is already set up.
+			return nil, nil
 		}
-		if err == nil {
-			err = apply(p)
-		}
-		if err != nil {
-			return names, marked, err
-		}
-	}
-	return names, marked, nil
+
+		return p, err
+	})
+	found.Plans = slices.DeleteFunc(plans, func(p *Plan) bool { return p == nil })
+
+	return found, err
 }

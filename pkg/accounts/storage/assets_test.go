@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -24,7 +25,7 @@ func TestOnlyAnEndpointWithoutECRGetsAssetStorageWithoutARepository(t *testing.T
 		t.Cleanup(server.Close)
 		cfg := aws.Config{BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
 		warned := false
-		_, _, err := Assets{Account: "111122223333", Region: "eu-west-1", Objects: &memory.Objects{}}.Prepare(t.Context(), cfg, func(p *Plan) error {
+		err := eachAssetPlan(t, cfg, func(p *Plan) error {
 			warned = warned || (strings.HasPrefix(p.Resource, "repository") && len(p.Manual) == 1)
 			_, err := p.Apply(t.Context())
 			return err
@@ -61,7 +62,7 @@ func TestOnlyANewAssetBucketGetsARuleForIncompleteUploads(t *testing.T) {
 			defer server.Close()
 			cfg := aws.Config{BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
 			warned := ""
-			_, _, err := Assets{Account: "111122223333", Region: "eu-west-1", Objects: &memory.Objects{}}.Prepare(t.Context(), cfg, func(p *Plan) error {
+			err := eachAssetPlan(t, cfg, func(p *Plan) error {
 				warnings, err := p.Apply(t.Context())
 				for _, d := range warnings {
 					warned += d.Summary
@@ -76,4 +77,15 @@ func TestOnlyANewAssetBucketGetsARuleForIncompleteUploads(t *testing.T) {
 			}
 		})
 	}
+}
+
+func eachAssetPlan(t *testing.T, cfg aws.Config, apply func(*Plan) error) error {
+	t.Helper()
+
+	found, err := Assets{Account: "111122223333", Region: "eu-west-1", Objects: &memory.Objects{}}.Plan(t.Context(), cfg)
+	for _, p := range found.Plans {
+		err = errors.Join(err, apply(p))
+	}
+
+	return err
 }

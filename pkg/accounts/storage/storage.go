@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/backoff"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 )
 
 // Change describes a missing setting of a bucket or an image repository, and how to add it.
@@ -57,17 +58,21 @@ func (p *Plan) read(ctx context.Context) error {
 	if p.New {
 		return nil
 	}
+
+	changes, err := parallel.Map(p.settings, func(read setting) (*Change, error) { return read(ctx) })
+	if err != nil {
+		return fmt.Errorf("reading the settings of %s: %w", p.Resource, err)
+	}
+
 	var needed []setting
-	for _, read := range p.settings {
-		switch change, err := read(ctx); {
-		case err != nil:
-			return fmt.Errorf("reading the settings of %s: %w", p.Resource, err)
+	for i, change := range changes {
+		switch {
 		case change == nil:
 		case change.write == nil:
 			p.Manual = append(p.Manual, *change)
 		default:
 			p.Changes = append(p.Changes, *change)
-			needed = append(needed, read)
+			needed = append(needed, p.settings[i])
 		}
 	}
 	p.settings = needed

@@ -50,17 +50,16 @@ func TestAssetStorageIsCreatedOnceAndItsMarkerIsWrittenLast(t *testing.T) {
 	assets := storage.Assets{Account: "111122223333", Region: "eu-west-1", Objects: objects}
 	prepare := func() (names assetstore.Storage, marked bool) {
 		t.Helper()
-		names, marked, err := assets.Prepare(t.Context(), cfg, func(p *storage.Plan) error {
-			if !p.New {
-				return nil
+		found, err := assets.Plan(t.Context(), cfg)
+		for _, p := range found.Plans {
+			if err == nil && p.New {
+				_, err = p.Apply(t.Context())
 			}
-			_, err := p.Apply(t.Context())
-			return err
-		})
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		return names, marked
+		return found.Names, found.Marked
 	}
 
 	for _, wantMarked := range []bool{false, true} {

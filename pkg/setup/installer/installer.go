@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -132,6 +133,12 @@ type Installation struct {
 	standby   *descriptor.Standby  // the control plane that Options.Standby names
 	role      []finding.Check      // the checks of the execution role's policies
 	readOnly  *onboarding.Plan     // the approved change of the read-only role, or nil
+
+	// existing has the plans for storage that the preview has found, so that they are read only once.
+	existing struct {
+		stateBucket *storage.Plan
+		assets      *storage.AssetPlans
+	}
 }
 
 func newInstallation(host Host, target Target, opts Options) *Installation {

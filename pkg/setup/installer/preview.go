@@ -3,6 +3,7 @@ package installer
 import (
 	"context"
 	"net/http"
+	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
@@ -17,9 +18,23 @@ import (
 // and a question of their own later.
 func (in *Installation) preview(ctx context.Context, cfg aws.Config, objects objectstore.Store) (err error) {
 	summary := intent.Summary{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
-	if summary.Storage, err = in.missingStorage(ctx, cfg, objects); err != nil {
+
+	var reading sync.WaitGroup
+	if !in.newBucket {
+		reading.Go(func() {
+			// After an error, prepareStateBucket reads it again, and reports that.
+			if p, err := in.stateBucket().Plan(ctx, cfg); err == nil && !p.New {
+				in.existing.stateBucket = p
+			}
+		})
+	}
+
+	summary.Storage, err = in.missingStorage(ctx, cfg, objects)
+	reading.Wait()
+	if err != nil {
 		return err
 	}
+
 	if !in.opts.StorageOnly {
 		parts, err := bootstrap.Parts(in.asm.Stacks[0].Template)
 		if err != nil {
@@ -63,12 +78,17 @@ func (in *Installation) missingStorage(ctx context.Context, cfg aws.Config, obje
 		if !in.newBucket {
 			assets.Objects = objects
 		}
-		_, _, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error {
-			add("asset", p)
-			return nil
-		})
+
+		found, err := assets.Plan(ctx, cfg)
 		if unlessDenied(err) != nil {
 			return nil, err
+		}
+
+		for _, p := range found.Plans {
+			add("asset", p)
+		}
+		if err == nil && len(missing) == 0 {
+			in.existing.assets = &found
 		}
 	}
 	if in.region != in.bucket.Region {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
@@ -26,13 +27,24 @@ import (
 // assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
 const assetStorageParameter = "AssetStorage"
 
-// prepareStateBucket creates the state bucket, or adds the settings that it lacks.
-func (in *Installation) prepareStateBucket(ctx context.Context, cfg aws.Config) error {
+// stateBucket returns the desired configuration of the state bucket.
+func (in *Installation) stateBucket() storage.Bucket {
 	bucket := storage.StateBucket(in.bucket.Name, in.bucket.Region, in.account, in.target.StateBucket.Prefix)
+	bucket.Clock = in.target.Clock
 	if days, err := strconv.ParseInt(in.parameter("JournalDays"), 10, 32); err == nil && days >= 0 {
 		bucket.RunDays = cmp.Or(int32(days), storage.Forever)
 	}
-	err := in.prepareBucket(ctx, cfg, bucket)
+
+	return bucket
+}
+
+// prepareStateBucket creates the state bucket, or adds the settings that it lacks.
+func (in *Installation) prepareStateBucket(ctx context.Context, cfg aws.Config) error {
+	if p := in.existing.stateBucket; p != nil {
+		return in.applyStorage(ctx, p)
+	}
+
+	err := in.prepareBucket(ctx, cfg, in.stateBucket())
 	if err == nil && in.newBucket && !in.opts.DryRun {
 		in.host.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
 	}
@@ -71,14 +83,7 @@ func (in *Installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 	if byDefault {
 		in.parameters[assetStorageParameter] = descriptor.OwnStorage
 	}
-	assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags()}
-	if !in.newBucket || !in.opts.DryRun {
-		assets.Objects = objects
-	}
-	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return in.applyStorage(ctx, p) })
-	if err == nil && !marked && !in.opts.DryRun {
-		own, err = assetstore.Write(ctx, objects, in.region, own, in.target.Clock.Now())
-	}
+	own, err := in.applyAssets(ctx, cfg, objects)
 	if !asked && awscall.Denied(err) {
 		delete(in.parameters, assetStorageParameter)
 		in.host.Diagnostics(diag.Diagnostics{{
@@ -92,6 +97,34 @@ func (in *Installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		in.host.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
 	}
 	return err
+}
+
+// applyAssets creates or completes the asset bucket and the image repository, and records their names in the state bucket.
+func (in *Installation) applyAssets(ctx context.Context, cfg aws.Config, objects objectstore.Store) (assetstore.Storage, error) {
+	found := in.existing.assets
+	if found == nil {
+		assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags()}
+		if !in.newBucket || !in.opts.DryRun {
+			assets.Objects = objects
+		}
+
+		read, err := assets.Plan(ctx, cfg)
+		if err != nil {
+			return assetstore.Storage{}, err
+		}
+		found = &read
+	}
+
+	for _, p := range found.Plans {
+		if err := in.applyStorage(ctx, p); err != nil {
+			return found.Names, err
+		}
+	}
+	if found.Marked || in.opts.DryRun {
+		return found.Names, nil
+	}
+
+	return assetstore.Write(ctx, objects, in.region, found.Names, in.target.Clock.Now())
 }
 
 // registerBucket registers the state bucket in the asset storage of every region for which it has a marker, so that the gc of another state
@@ -124,9 +157,14 @@ func (in *Installation) registerBucket(ctx context.Context, cfg aws.Config, obje
 			continue
 		}
 		target := asset.Target{Account: in.account, Region: region, Bucket: own.Bucket}
+
+		var listing sync.WaitGroup
+		var users []unused.StateBucket
+		listing.Go(func() { users, _ = assets.Registered(ctx, target, in.bucket.Name) }) // The list is needed only for the notice.
 		in.host.Diagnostics(assets.Register(ctx, target, in.bucket))
-		// The list is needed only for this notice.
-		if users, err := assets.Registered(ctx, target, in.bucket.Name); err == nil && len(users) > 1 {
+		listing.Wait()
+
+		if len(users) > 1 {
 			others := collections.Map(users[1:], func(b unused.StateBucket) string { return b.Name })
 			in.host.Notice("The asset storage of %s is shared, so gc also reads these state buckets: %s.", region, strings.Join(others, ", "))
 		}
