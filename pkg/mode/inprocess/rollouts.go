@@ -141,6 +141,7 @@ func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 // resumable returns an error if this machine can't resume a rollout, for example because it can't get the cloud assembly. The rollout then
 // stays paused instead of failing. A rollout that was cancelled or rejected only has to be closed, which any machine can do.
 func (r rollouts) resumable(ctx context.Context, id string) error {
+	ctx = r.Prefetch(ctx, id)
 	if ending, err := r.IsEnding(ctx, id); err != nil || ending {
 		return err
 	}

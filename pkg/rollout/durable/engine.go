@@ -11,7 +11,7 @@
 //
 // The files are:
 //   - handler.go: the function's input and output. ending.go describes a closed rollout to its execution.
-//   - turn.go: replaying the program and recording its calls. replaylog.go stores them.
+//   - turn.go: replaying the program and recording its calls. replaylog.go stores them, and prefetch.go saves round trips.
 //   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms. builtin_calls.go and work.go
 //     validate the calls, and invoke.go and web.go reach functions and URLs.
 //   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.

@@ -113,3 +113,9 @@ func output(body []byte, err error) (result any, _ error) {
 	}
 	return result, nil
 }
+
+func isBuiltin(c rollout.Call) bool {
+	name, _ := c.Input["function"].(string)
+
+	return c.Kind == rollout.KindFunction && strings.HasPrefix(name, builtinPrefix)
+}

@@ -100,6 +100,7 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	case in.Action == "park":
 		return struct{}{}, e.park(ctx, in)
 	}
+	prefetched := e.Prefetch(ctx, in.Rollout)
 	c, _, err := read[runner](ctx, e, openKey(in.Rollout))
 	next := &step{Kind: kindEnded}
 	switch {
@@ -113,7 +114,7 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	case (in.Turn+1)%turnsPerExecution == 0:
 		next = &step{Kind: kindContinue, launch: launch{Execution: fmt.Sprintf("%s-%d", c.Execution, in.Turn+1)}}
 	default:
-		next, err = e.advance(ctx, in.Rollout, c)
+		next, err = e.advance(prefetched, in.Rollout, c)
 	}
 	if err != nil {
 		return nil, err

@@ -124,6 +124,9 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 		t.noteRefusedJob(j, p.Run, err)
 		return err
 	}
+	if h.Status == runlog.StatusClosed && h.Result == runlog.ResultSucceeded {
+		return t.recordResult(ctx, j, p, h)
+	}
 	// Check for a stop request only after creating the run. Cancel works in the opposite order: it writes the stop request and then looks
 	// for the run. If the two race, at least one of them sees what the other wrote, and cancels the run. The check for a newer rollout that
 	// has taken over the stack comes after creating the run for the same reason.
@@ -157,15 +160,12 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	if err != nil {
 		return err
 	}
-	var wayOut diag.Text
-	if h.Result != runlog.ResultSucceeded {
-		if wayOut, err = t.wayOut(ctx, j.work, h.RunID); err != nil {
-			return err
-		}
+	wayOut, err := t.wayOut(ctx, j.work, h.RunID)
+	if err != nil {
+		return err
 	}
 	interrupted := h.Epoch > 0 && p.Execution != t.runner.Execution
 	switch {
-	case h.Result == runlog.ResultSucceeded:
 	case stop != nil:
 		return stop
 	case h.Result == runlog.ResultPartial && j.work.Options.Task != nil:
@@ -245,12 +245,13 @@ func (t *turn) runOf(ctx context.Context, j job, p *jobRecord) (runlog.Header, e
 			return h, errNeedsNewRun
 		}
 	}
-	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
+	if stop, err := t.stopRequest(ctx); err != nil || stop != nil {
 		return runlog.Header{}, cmp.Or[error](err, stop)
 	}
 	if err := t.checkWorkAllowed(ctx, j.work); err != nil {
 		return runlog.Header{}, err
 	}
+	ctx = withSharedRecords(ctx)
 	states, err := t.startingStates(ctx, j)
 	if err != nil {
 		return runlog.Header{}, err

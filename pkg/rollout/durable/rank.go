@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 )
 
 // counter stores the last rank that was assigned to a rollout. Ranks order rollouts from oldest to newest.
@@ -17,6 +18,9 @@ type counter struct {
 // greater than the last one in the stored counter. Earlier releases don't update that counter, so the new rank is also greater than the
 // ranks that are stored for the rollout's stacks.
 func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
+	key := layout.RolloutCounter.Key()
+	ctx = ahead.Read(ctx, e.Runs.Objects, key)
+
 	claimed, err := parallel.Map(o.Targets(), func(target spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, target.Place)
 		return r.Rank, err
@@ -24,7 +28,6 @@ func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	key := layout.RolloutCounter.Key()
 	for {
 		last, etag, err := read[counter](ctx, e, key)
 		if err != nil {

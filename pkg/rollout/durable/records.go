@@ -31,7 +31,7 @@ func recordKey(stack addrs.StackRef) string {
 
 // recordOf returns the record of the claims on a stack, and its ETag. The record is empty if no rollout has worked on the stack.
 func (e *Engine) recordOf(ctx context.Context, stack addrs.StackRef) (*versions.Record, string, error) {
-	r, etag, err := read[versions.Record](ctx, e, recordKey(stack))
+	r, etag, err := read[versions.Record](forRecords(ctx), e, recordKey(stack))
 	return cmp.Or(r, &versions.Record{Stack: stack}), etag, err
 }
 
@@ -54,7 +54,7 @@ func (e *Engine) updateRecord(ctx context.Context, stack addrs.StackRef, change 
 		}
 		// On a write conflict, the result is the other writer's record, and the loop retries. The loop terminates, because each conflict means
 		// that another rollout has made progress.
-		if stored, err := write(ctx, e, recordKey(stack), r, etag); err != nil || stored == r {
+		if stored, err := write(forRecords(ctx), e, recordKey(stack), r, etag); err != nil || stored == r {
 			return err
 		}
 	}

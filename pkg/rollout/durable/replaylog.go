@@ -247,6 +247,9 @@ func loadReplayLog(ctx context.Context, objects objectstore.Store, rollout, writ
 	for i, info := range infos {
 		reading.Go(func() (err error) {
 			stored[i], err = objects.Get(ctx, info.Key)
+			if errors.Is(err, objectstore.ErrNotFound) || err == nil && stored[i].ETag != info.ETag { // A prefetch may precede the listing.
+				stored[i], err = objects.Get(ctx, info.Key)
+			}
 			return err
 		})
 	}
@@ -270,8 +273,10 @@ func loadReplayLog(ctx context.Context, objects objectstore.Store, rollout, writ
 	return j, err
 }
 
-func (j *replayLog) key() string {
-	return layout.RolloutJournal.Key(j.rollout, fmt.Sprintf("%06d", j.number))
+func (j *replayLog) key() string { return pageKey(j.rollout, j.number) }
+
+func pageKey(rollout string, number int) string {
+	return layout.RolloutJournal.Key(rollout, fmt.Sprintf("%06d", number))
 }
 
 func (j *replayLog) encode() ([]byte, error) {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -43,6 +44,8 @@ type turn struct {
 	summary eventlog.Summary
 	began   time.Time
 	printed int
+	// seenRunning is when the current call has found no stop request.
+	seenRunning time.Time
 	// begunStacks caches the results of stacksBegunBy.
 	begunStacks map[string][]addrs.StackRef
 }
@@ -151,16 +154,26 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 	if t.outOfTime() {
 		return nil, &step{Kind: kindAgain}
 	}
+
+	checking := ctx
+	if t.order.Callback == "" { // A receiver may take minutes.
+		checking = ahead.Read(ctx, t.Runs.Objects, stopKey(t.order.ID))
+	}
 	if err := t.flush(ctx); err != nil {
 		return nil, err
 	}
-	result, err := t.perform(ctx, c)
-	if err == nil {
-		result, err = t.record(c, result)
-	}
+
+	result, err := t.perform(checking, c)
+	t.seenRunning = time.Time{}
 	if err != nil {
 		return nil, err
 	}
+
+	result, err = t.record(c, result)
+	if err != nil || isBuiltin(c) { // A built-in function may be repeated, so its result can wait for the next save.
+		return result, err
+	}
+
 	return result, t.j.Save(context.WithoutCancel(ctx))
 }
 
@@ -197,6 +210,10 @@ func (t *turn) report(ctx context.Context, c rollout.Call) error {
 
 func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 	stop, err := t.Stopped(ctx, t.order.ID)
+	if err == nil && stop == nil {
+		t.seenRunning = t.now()
+	}
+
 	switch {
 	case err != nil:
 		return nil, err
