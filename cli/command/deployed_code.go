@@ -27,6 +27,8 @@ type deployedCode struct {
 func (b *backend) deployedCodeAt(ctx context.Context, address string) (deployedCode, error) {
 	code := deployedCode{address: address, states: deployedStates{}}
 
+	ctx = b.readingOnce(ctx)
+
 	sources, places, err := b.sourcesAt(ctx, code.states, address)
 	if err != nil {
 		return code, err

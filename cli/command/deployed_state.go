@@ -16,10 +16,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 )
 
 // deployedStates has the states of stacks and nested stacks that have been read. That of a stack which is not deployed is nil.
 type deployedStates map[addrs.StackRef]*state.Record
+
+// readingOnce returns a context in which the search for a stack reads nothing in the state bucket twice. A control plane's search is a run,
+// which must see its own writes.
+func (b *backend) readingOnce(ctx context.Context) context.Context {
+	if b.plane.Capabilities().Reports != nil {
+		return ctx
+	}
+
+	return (&ahead.Shared{Listings: true}).In(ctx)
+}
 
 // statesPerRun limits the states that one run of a control plane returns, because the planner function holds them all in memory.
 const statesPerRun = 100

@@ -12,6 +12,7 @@ import (
 
 // logSources returns the deployed resources that the addresses refer to, or else those of the app's stacks.
 func (b *backend) logSources(ctx context.Context, addresses []string) (all []functionlogs.Source, err error) {
+	ctx = b.readingOnce(ctx)
 	states := deployedStates{}
 	if len(addresses) == 0 {
 		places, err := b.addresses.AppPlaces(ctx)

@@ -162,6 +162,10 @@ func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 
 // List implements objectstore.Store.
 func (s Store) List(ctx context.Context, prefix string, bounds objectstore.Bounds) ([]objectstore.Info, error) {
+	if shared := sharedOf(ctx); shared != nil && shared.Listings && !objectstore.IsFresh(ctx) {
+		return shared.list(ctx, s.Store, prefix, bounds)
+	}
+
 	one := prefetchesOf(ctx).take(listingKey(prefix))
 	if one == nil || !one.fresh && objectstore.IsFresh(ctx) {
 		return s.Store.List(ctx, prefix, bounds)
