@@ -155,22 +155,13 @@ func (s *setup) planPolicy(ctx context.Context) error {
 
 // expectingRoles returns a directory that makes up an ID for each role that the set-up has yet to create.
 func (s *setup) expectingRoles(d policyfile.Directory) policyfile.Directory {
-	ours := collections.Set(collections.Map(s.file.CallerRoles(), path.Base))
-	ids := map[string]string{}
+	ours := collections.Map(s.file.CallerRoles(), path.Base)
 	lookup := d.Lookup
 
-	d.Lookup = func(ctx context.Context, kind, name string) (id string, err error) {
-		if id, known := ids[kind+name]; known {
-			return id, nil
-		}
-
-		id, err = lookup(ctx, kind, name)
-		if awscall.Code(err) == "NoSuchEntity" && kind == "role" && ours[name] {
-			id = fmt.Sprint("AROANEW", len(ids))
-			err = nil
-		}
-		if err == nil {
-			ids[kind+name] = id
+	d.Lookup = func(ctx context.Context, kind, name string) (string, error) {
+		id, err := lookup(ctx, kind, name)
+		if at := slices.Index(ours, name); awscall.Code(err) == "NoSuchEntity" && kind == "role" && at >= 0 {
+			return fmt.Sprint("AROANEW", at), nil
 		}
 		return id, err
 	}
@@ -280,7 +271,9 @@ func (s *setup) planProvider(ctx context.Context) {
 
 	in := &iam.GetOpenIDConnectProviderInput{OpenIDConnectProviderArn: new(s.file.GitHubProvider())}
 	_, err := iam.NewFromConfig(s.control.Config).GetOpenIDConnectProvider(ctx, in)
-	if s.needsProvider = awscall.Code(err) == "NoSuchEntity"; s.needsProvider {
+	s.needsProvider = awscall.Code(err) == "NoSuchEntity"
+
+	if s.needsProvider {
 		s.shown.Create = append(s.shown.Create, "OIDC provider "+teams.GitHubIssuer)
 	} else if err != nil {
 		s.shown.Warnings = append(s.shown.Warnings, providerWarning("could not be read", err))

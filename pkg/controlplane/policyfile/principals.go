@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/tailscale/hujson"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/input"
@@ -36,7 +37,7 @@ func isRoleID(principal string) bool {
 // Directory finds the IDs of the roles and users of one account.
 type Directory struct {
 	Account string
-	// Lookup returns the unique ID of the IAM principal with the given name. kind is "role" or "user".
+	// Lookup returns the unique ID of the IAM principal with the given name. kind is "role" or "user". It is called concurrently.
 	Lookup func(ctx context.Context, kind, name string) (string, error)
 }
 
@@ -115,19 +116,41 @@ func (d Directory) Resolve(ctx context.Context, body []byte) ([]byte, error) {
 		return body, nil //nolint:nilerr // Check reports the syntax error later
 	}
 
-	var problems diag.Diagnostics
+	var arns []string
+	mentions := map[string][]*hujson.Value{}
 	for _, v := range principalsIn(&root) {
 		literal, _ := v.Value.(hujson.Literal)
 		if literal.Kind() != '"' || !isARN(literal.String()) {
 			continue
 		}
-		id, err := d.ID(ctx, literal.String())
-		problems = append(problems, diag.From(err)...)
-		noteARN(v, literal.String())
-		v.Value = hujson.String(id)
+
+		if mentions[literal.String()] == nil {
+			arns = append(arns, literal.String())
+		}
+		mentions[literal.String()] = append(mentions[literal.String()], v)
 	}
-	return root.Pack(), problems.Err()
+
+	problems := make([]diag.Diagnostics, len(arns))
+	var lookups errgroup.Group
+	lookups.SetLimit(lookupsAtOnce)
+	for i, principal := range arns {
+		lookups.Go(func() error {
+			id, err := d.ID(ctx, principal)
+			problems[i] = diag.From(err)
+			for _, v := range mentions[principal] {
+				noteARN(v, principal)
+				v.Value = hujson.String(id)
+			}
+			return nil
+		})
+	}
+	_ = lookups.Wait() // The errors are in problems.
+
+	return root.Pack(), slices.Concat(problems...).Err()
 }
+
+// lookupsAtOnce is low, because IAM throttles a whole account.
+const lookupsAtOnce = 8
 
 // KeepNames gives each ID in a policy the comment with its ARN that the same ID has in the stored policy. A file that was made from
 // `slipway policy show --json` has no comments, and the control plane takes the names of its callers from them.
