@@ -31,7 +31,9 @@ const codeTemplate = `{"Resources": {
 	"Nightly2B": {"Type": "AWS::Events::Rule", "Metadata": {"aws:cdk:path": "App/Jobs/Nightly/Resource"}, "Properties": {
 		"ScheduleExpression": "rate(1 day)", "Targets": [{"Id": "t", "Arn": {"Fn::GetAtt": ["Worker1A", "Arn"]}, "Input": "\"nightly\""}]}},
 	"Flow3C": {"Type": "AWS::StepFunctions::StateMachine", "Metadata": {"aws:cdk:path": "App/Flow/Resource"}, "Properties": {
-		"RoleArn": {"Fn::GetAtt": ["Role", "Arn"]}, "DefinitionString": "{}"}}
+		"RoleArn": {"Fn::GetAtt": ["Role", "Arn"]}, "DefinitionString": "{}"}},
+	"Quick4D": {"Type": "AWS::StepFunctions::StateMachine", "Metadata": {"aws:cdk:path": "App/Quick/Resource"}, "Properties": {
+		"RoleArn": {"Fn::GetAtt": ["Role", "Arn"]}, "DefinitionString": "{}", "StateMachineType": "EXPRESS"}}
 }, "Outputs": {"Url": {"Value": "https://example.com"}}}`
 
 // codeInAWS plays STS, Lambda, Step Functions and CloudWatch Logs. The function returns its payload, and fails as that says.
@@ -48,6 +50,9 @@ func (a *codeInAWS) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case operation == "StartExecution":
 		a.calls.Add(1)
 		fmt.Fprint(w, `{"executionArn": "arn:execution"}`)
+	case operation == "StartSyncExecution":
+		a.calls.Add(1)
+		fmt.Fprint(w, `{"executionArn": "arn:express", "status": "FAILED", "error": "Late", "cause": "no stock"}`)
 	case operation == "DescribeExecution":
 		fmt.Fprint(w, `{"status": "SUCCEEDED", "output": "{\"done\":true}"}`)
 	case operation == "FilterLogEvents" && bytes.Contains(body, []byte(`"filterPattern":"\"timed out\""`)):
@@ -132,6 +137,7 @@ func TestDeployedCodeIsCalledOnce(t *testing.T) {
 		{line: "invoke|App/Jobs/Worker|--payload|@-", out: "[1]", calls: 1},
 		{line: "invoke|App/Jobs/Nightly", out: `"nightly"`, calls: 1},
 		{line: "invoke|App/Flow", out: `{"done":true}`, errs: "Started arn:execution", calls: 1},
+		{line: "invoke|App/Quick", errs: "FAILED: Late: no stock", code: 1, calls: 1},
 		{line: `invoke|App/Jobs/Worker|--payload|"throw"`, out: "no order", errs: "TypeError: no order", code: 1, calls: 1},
 		{line: `invoke|App/Jobs/Worker|--payload|"deny"`, errs: "Allow lambda:InvokeFunction", code: 1, calls: 1},
 		{line: `invoke|App/Jobs/Worker|--payload|"break"`, errs: "it is not known whether worker has run", code: 1, calls: 1},

@@ -43,7 +43,7 @@ func (c *client) Do(r *http.Request) (*http.Response, error) {
 	}
 
 	w := &watchdog{limit: Inactivity}
-	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/invocations") {
+	if runsCode(r) {
 		w.limit += invocationTime
 	}
 	w.ctx, w.cancel = context.WithCancelCause(r.Context())
@@ -67,6 +67,12 @@ func (c *client) Do(r *http.Request) (*http.Response, error) {
 	}
 	response.Body = download{ReadCloser: response.Body, watchdog: w}
 	return response, nil
+}
+
+// runsCode reports whether the response to a request waits for a function or an express state machine.
+func runsCode(r *http.Request) bool {
+	return r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/invocations") ||
+		strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".StartSyncExecution")
 }
 
 // watchdog cancels one request when its timer fires.

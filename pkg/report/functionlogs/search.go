@@ -61,7 +61,9 @@ func ShowInvocation(ctx context.Context, read Reader, start Line, show func(Line
 				return true, nil
 			}
 
-			if begun = begun || started == request; !begun {
+			begun = begun || started == request
+
+			if !begun {
 				continue
 			}
 
