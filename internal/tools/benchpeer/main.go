@@ -85,7 +85,7 @@ const tolerance = 0.25
 // added latency in milliseconds, and then by command. For example, goals[100]["deploy"] is the target for a deploy with 100 ms of latency.
 var goals = map[int]map[string]float64{
 	0:   {"deploy": 1, "no change": 1, "destroy": 1},
-	100: {"deploy": 0.5, "no change": 0.3, "destroy": 0.6},
+	100: {"deploy": 0.45, "no change": 0.3, "destroy": 0.6},
 }
 
 func main() {
@@ -98,7 +98,7 @@ func main() {
 	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")
 	flag.StringVar(&b.calls, "calls", "", "write the requests of the case stack, edit, library, trips or commands to `file`")
 	flag.StringVar(&b.modules, "modules", "", "a node_modules `directory` for the app, instead of that of examples/orders")
-	flag.StringVar(&b.commands, "commands", "", "in the cases source, init, python and large, measure only these: a `list` of diff, watch and deploy; in the cases of commands, one of rows")
+	flag.StringVar(&b.commands, "commands", "", "in the cases source, init, python and large, measure only these: a `list` of diff, watch, deploy and job; in the cases of commands, one of rows")
 	only := flag.String("case", "", "measure only this case: stack, edit, source, init, python, large, trips, assets, stacks, library, apis, commands-small or commands-large")
 	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")

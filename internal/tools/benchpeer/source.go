@@ -47,7 +47,7 @@ const typingTime = 2 * time.Second
 var (
 	tsxCase = sourceCase{
 		name: "source", language: typeScript, command: "npx tsx app.ts",
-		saves: []save{{"watch", typingTime}}, goals: map[string]float64{"watch": 0.13, "deploy": 0.35, "diff": 0.18},
+		saves: []save{{"watch", typingTime}}, goals: map[string]float64{"watch": 0.14, "deploy": 0.35, "diff": 0.18},
 	}
 	initCase = sourceCase{
 		name: "init", language: typeScript, command: "npx tsc && npx tsx app.ts",
@@ -57,12 +57,12 @@ var (
 	pythonCase = sourceCase{
 		name: "python", language: python, command: ".venv/bin/python3 app.py",
 		saves: []save{{"watch", 15 * time.Second}, {"watch after 2 s", typingTime}},
-		goals: map[string]float64{"watch": 0.18, "watch after 2 s": 0.44, "diff": 0.40},
+		goals: map[string]float64{"watch": 0.22, "watch after 2 s": 0.44, "diff": 0.40},
 		noise: map[string]float64{"watch after 2 s": 1},
 	}
 	largeCase = sourceCase{
-		name: "large", language: largeTypeScript, command: initCase.command, commands: "watch",
-		saves: []save{{"watch", typingTime}}, goals: map[string]float64{"watch": 0.10},
+		name: "large", language: largeTypeScript, command: initCase.command, commands: "watch,job",
+		saves: []save{{"watch", typingTime}}, goals: map[string]float64{"watch": 0.10, "job": 0.33},
 	}
 )
 
@@ -71,7 +71,7 @@ type contender struct {
 	tool
 	project *project
 	// live holds, for each edit, the seconds from saving the file until the function had its new code. It is keyed by the name of a
-	// save, or by "deploy". The key "diff" has the seconds that this command has taken.
+	// save, or by "deploy". The keys "diff" and "job" have the seconds that the whole command has taken.
 	live map[string][]float64
 }
 
@@ -115,6 +115,11 @@ func (b bench) compareFromSource(ctx context.Context, s site, app sourceCase) er
 	}
 	if strings.Contains(chosen, "deploy") {
 		if err := b.measureDeploys(ctx, s.proxy, all, app.command); err != nil {
+			return err
+		}
+	}
+	if strings.Contains(chosen, "job") {
+		if err := b.measureJobs(ctx, s.proxy, all, app.command); err != nil {
 			return err
 		}
 	}
@@ -185,7 +190,8 @@ func (c contender) measure(how string, deploy func() ([]call, error)) error {
 	}
 	took := seconds(update.ended.Sub(saved))
 	c.live[how] = append(c.live[how], took)
-	fmt.Fprintf(os.Stderr, "%s %s: live after %.2f s, done after %.2f s\n", c.name, how, took, time.Since(saved).Seconds())
+	fmt.Fprintf(os.Stderr, "%s %s: first request after %.2f s, live after %.2f s, done after %.2f s\n",
+		c.name, how, calls[0].began.Sub(saved).Seconds(), took, time.Since(saved).Seconds())
 	return nil
 }
 
@@ -251,7 +257,7 @@ func (t tool) awaitDeploy(output *bufio.Scanner) error {
 }
 
 func (b bench) showFromSource(all []contender, app sourceCase) error {
-	fmt.Printf("From a saved file to a live function with `%s`, %d ms away, medians of %d; cdk hotswaps; diff has no added latency\n",
+	fmt.Printf("From a saved file to a live function with `%s`, %d ms away, medians of %d; cdk hotswaps except in a job; diff has no added latency\n",
 		app.command, editLatency.Milliseconds(), b.rounds)
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "command\ttime\tslipway / tool")

@@ -63,10 +63,19 @@ func (t *team) config() aws.Config {
 
 // writeApp writes the project with the app's current version.
 func (t *team) writeApp() error {
+	teams := object{}
+	for i := range t.size.stacks {
+		teams[fmt.Sprint("team", i)] = object{"prefixes": []string{fmt.Sprintf("S%d-", i)}, "github": fmt.Sprint("_acme/app", i)}
+	}
+
 	return errors.Join(t.writeAssembly("S", t.size.stacks), writeDocuments(t.work, map[string]object{
 		"cdk.json":          {"app": "cdk.out", "context": object{"slipway": object{"mode": "direct"}}},
 		"flow.yaml":         {"steps": []object{{"type": "deploy", "environment": "staging"}}},
 		"environments.yaml": {"staging": object{"account": "000000000000", "region": "us-east-1"}},
+		"teams.yaml": {
+			"control": object{"account": "000000000000", "region": "us-east-1"}, "executionPolicy": "arn:aws:iam::aws:policy/AdministratorAccess",
+			"accounts": object{"development": object{"account": "111122223333", "profile": "dev"}}, "teams": teams,
+		},
 	}))
 }
 
@@ -157,9 +166,31 @@ func (t *team) changeParameter(context.Context) error {
 	return t.writeApp()
 }
 
+func (t *team) deployAnotherChange(ctx context.Context) error {
+	t.edit = ", changed again"
+	if err := t.writeApp(); err != nil {
+		return err
+	}
+
+	return t.run(ctx, "deploy --all --yes")
+}
+
 func (t *team) renameParameter(context.Context) error {
 	t.renamed = true
 	return t.writeApp()
+}
+
+// refuse makes the account refuse an operation.
+func (t *team) refuse(refused, code string) {
+	t.proxy.setAccount(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // The proxy has it in memory.
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		if _, operation := faultproxy.Name(r, body); operation == refused {
+			faultproxy.Refuse(w, r, body, http.StatusBadRequest, code, "that is not allowed")
+			return
+		}
+		t.proxy.next.ServeHTTP(w, r)
+	}))
 }
 
 // refusedEdit changes the queue of S1, and then gives its parameter a value that the account refuses.
@@ -167,15 +198,7 @@ const refusedEdit = ", refused"
 
 // failDeploy leaves a failed deploy that has not been rolled back. The app keeps its version.
 func (t *team) failDeploy(ctx context.Context) error {
-	t.proxy.setAccount(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // The proxy has it in memory.
-		r.Body = io.NopCloser(bytes.NewReader(body))
-		if _, operation := faultproxy.Name(r, body); operation == "PutParameter" {
-			faultproxy.Refuse(w, r, body, http.StatusBadRequest, "ValidationException", "the value is not allowed")
-			return
-		}
-		t.proxy.next.ServeHTTP(w, r)
-	}))
+	t.refuse("PutParameter", "ValidationException")
 	defer t.proxy.setAccount(t.proxy.next)
 
 	failing := *t
@@ -216,8 +239,9 @@ func (t *team) deployWithCloudFormation(ctx context.Context) error {
 	return t.writeAssembly(prefix, t.size.migrated)
 }
 
-// installControlPlane installs a control plane whose functions are stand-ins, because doctor does not invoke them.
-func (t *team) installControlPlane(ctx context.Context) error {
+// prepareSetup writes the assembly of a control plane, whose functions are stand-ins because no row invokes them. It also writes a profile
+// for the second account of teams.yaml. The emulator takes an access key of twelve digits as the account.
+func (t *team) prepareSetup(context.Context) error {
 	archives := filepath.Join(t.work, "archives")
 	if err := packtest.WriteArchives(archives, planepack.ARM64, planepack.Functions()...); err != nil {
 		return err
@@ -225,5 +249,16 @@ func (t *team) installControlPlane(ctx context.Context) error {
 	if err := planepack.WriteAssembly(filepath.Join(t.work, "plane"), archives, version.Number); err != nil {
 		return err
 	}
+
+	profile := "[profile dev]\naws_access_key_id = 111122223333\naws_secret_access_key = test\n"
+	dir := filepath.Join(t.work, ".aws")
+
+	return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "config"), []byte(profile), 0o600))
+}
+
+// installControlPlane also denies executions, because doctor would wait for the stand-ins to check the other accounts.
+func (t *team) installControlPlane(ctx context.Context) error {
+	t.refuse("StartExecution", "AccessDeniedException")
+
 	return t.run(ctx, "bootstrap --assembly plane --execution-policy arn:aws:iam::aws:policy/AdministratorAccess --yes")
 }
