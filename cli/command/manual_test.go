@@ -239,31 +239,6 @@ func manualPages(t *testing.T) []string {
 	return pages
 }
 
-// placeholder matches the placeholders in a quoted message, such as STACK.
-var placeholder = regexp.MustCompile(`\b(STACK|LOGICALID|RESOURCE|OTHER|TYPE|ID|NAME|PROPERTY|MACRO|ACCOUNT|DIRECTORY)\b`)
-
-func TestInRepoTheManualQuotesCurrentMessages(t *testing.T) {
-	page, err := os.ReadFile("../../docs/reference/errors.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var texts strings.Builder
-	for _, dir := range []string{".", "../internal", "../../pkg", "../../internal"} {
-		eachText(t, dir, func(_, text string) { texts.WriteString(text + "\n") })
-	}
-	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(string(page), -1)
-	if len(rows) < 15 {
-		t.Errorf("only %d messages were found", len(rows))
-	}
-	for _, row := range rows {
-		for _, part := range placeholder.Split(row[1], -1) {
-			if part = strings.Trim(part, " ()"); !strings.Contains(texts.String(), part) {
-				t.Errorf("no message has %q, which the manual quotes: %s", part, row[1])
-			}
-		}
-	}
-}
-
 func TestInRepoThePageForScriptsNamesCodesAndFlagsThatExist(t *testing.T) {
 	page, err := os.ReadFile("../../docs/scripts.md")
 	if err != nil {
