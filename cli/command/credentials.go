@@ -32,6 +32,7 @@ func awsConfig(ctx context.Context, g GlobalFlags) (aws.Config, error) {
 	l := cmp.Or(g.login, &login{})
 	cfg, needsCode, err := signin.Load(ctx, signin.Options{
 		Profile: g.Profile, Region: g.Region, Role: g.callerRole.forProfile(g.Profile), AskCode: l.askCode, Ended: l.ended,
+		NeedsRegion: g.PlaneRegion == "" && !g.regionIsOptional,
 	})
 	if missing, ok := errors.AsType[config.SharedConfigProfileNotExistError](err); ok {
 		return aws.Config{}, refusal("credentials_unavailable", fmt.Sprintf("your AWS configuration has no profile %q", missing.Profile),

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,7 +35,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 	}
 	if withApp {
 		if asm, err = b.app.Synthesize(ctx, b.plane, f.app.ForDestroy()); err != nil {
-			return nil, nil, err
+			return nil, nil, withoutTheApp(err)
 		}
 	}
 	if err := b.awaitSetupChecks(ctx); err != nil {
@@ -76,7 +77,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 	return asm, stacks, b.checkNotMoved(ctx, asm, stacks)
 }
 
-func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
+func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!@") }
 
 // deployedStack returns the deployed stack that an address names. If the address has no account or region, the command's defaults apply. It
 // never searches other accounts or regions, because a stack there may belong to someone else.
@@ -218,4 +219,14 @@ func orderByState(ctx context.Context, plane plane.Plane, stacks []*assembly.Sta
 		visit(s)
 	}
 	return ordered, nil
+}
+
+// withoutTheApp adds to the error of a failed app that a destroy does not need it.
+func withoutTheApp(err error) error {
+	failures, ok := errors.AsType[diag.Diagnostics](err)
+	if !ok || failures[0].Code != "app_failed" {
+		return err
+	}
+
+	return failures.WithNext(diag.Slipway("destroy", "STACK").Flags("--from-state"), " needs no app. ", failures[0].Next)
 }

@@ -72,6 +72,8 @@ type GlobalFlags struct {
 	// emulatorAddress is the value of --aws-emulator. emulator is set if the command uses one.
 	emulatorAddress string
 	emulator        *awsemulator.Emulator
+	// regionIsOptional is true if the caller has a region of its own for a profile without one.
+	regionIsOptional bool
 }
 
 // login caches credentials, so that a command signs in to each profile only once.

@@ -116,7 +116,9 @@ func runOnboard(ctx context.Context, inv *invocation, f *onboardFlags) error {
 	if err := f.complete(*inv.global); err != nil {
 		return err
 	}
-	cfg, err := awsConfig(ctx, *inv.global)
+	g := *inv.global
+	g.regionIsOptional = len(f.Regions) > 0
+	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return err
 	}

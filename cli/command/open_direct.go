@@ -79,7 +79,7 @@ func chooseCredentials(opts *direct.Options, g GlobalFlags, appContext map[strin
 		opts.Role = g.RoleARN
 	}
 	opts.LoadProfile = func(ctx context.Context, name string) (aws.Config, error) {
-		return awsConfig(ctx, GlobalFlags{Profile: name, Region: g.Region, login: g.login})
+		return awsConfig(ctx, GlobalFlags{Profile: name, Region: g.Region, login: g.login, regionIsOptional: true})
 	}
 	return nil
 }

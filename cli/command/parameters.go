@@ -38,7 +38,7 @@ func (f *parameterFlags) register(fs *pflag.FlagSet) {
 }
 
 // resolve returns the parameter values by Stack.ID and parameter name. It fails if a value matches no parameter, or if a parameter gets
-// two values. If the parameters file has CodePipeline's format, resolve also returns the tags in that file.
+// two values from the flags, or two from the file. If the parameters file has CodePipeline's format, resolve also returns the tags in that file.
 func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (values map[string]map[string]string, tags map[string]string, err error) {
 	list, err := f.readFlags()
 	if err != nil {
@@ -91,7 +91,7 @@ func (f parameterFlags) readFlags() ([]parametervalues.Value, error) {
 			}
 			return nil, diag.Diagnostics{d}
 		}
-		list = append(list, parametervalues.Value{Stack: stack, Key: key, Text: value, From: "--parameters"})
+		list = append(list, parametervalues.Value{Stack: stack, Key: key, Text: value, From: "--parameters", Overrides: true})
 	}
 	return list, nil
 }

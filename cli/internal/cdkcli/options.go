@@ -164,4 +164,5 @@ var options = []Option{
 	{names: "context c", commands: "bootstrap", TakesValue: true, becomes: noEffect, Variable: ReadElsewhere},
 	{names: "toolkit-bucket-name bootstrap-bucket-name", commands: "bootstrap", TakesValue: true, becomes: noToolkit},
 	{names: "toolkit-stack-name", commands: "bootstrap", TakesValue: true, becomes: noToolkit},
+	{names: "qualifier", commands: "bootstrap", TakesValue: true, becomes: refused("Slipway's own asset storage serves the apps of every qualifier. Leave it out.")},
 }

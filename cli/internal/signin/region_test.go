@@ -18,3 +18,22 @@ func TestTheRegionOfAProfileIsReadInAnyLetterCase(t *testing.T) {
 		t.Errorf("the region is %q (%v), want eu-west-1", cfg.Region, err)
 	}
 }
+
+func TestAProfileWithoutARegionTakesThatOfTheDefaultProfileIfItNeedsOne(t *testing.T) {
+	dir := testfiles.Dir(t, map[string]string{"config": "[default]\nregion = eu-west-1\n[profile dev]\naws_access_key_id = a\naws_secret_access_key = b\n"})
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "config"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "credentials"))
+	t.Setenv("AWS_REGION", "")
+	t.Setenv("AWS_DEFAULT_REGION", "")
+
+	for needsRegion, want := range map[bool]string{true: "eu-west-1", false: ""} {
+		cfg, _, err := Load(t.Context(), Options{Profile: "dev", NeedsRegion: needsRegion})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if cfg.Region != want {
+			t.Errorf("with NeedsRegion %t, the region is %q, want %q", needsRegion, cfg.Region, want)
+		}
+	}
+}

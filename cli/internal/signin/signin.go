@@ -28,6 +28,8 @@ import (
 // Options select the AWS configuration to load.
 type Options struct {
 	Profile, Region string
+	// NeedsRegion gives a profile without a region that of the default profile, as the CDK CLI does.
+	NeedsRegion bool
 	// Role, if set, is the ARN of a role that the credentials of the profile assume.
 	Role string
 	// AskCode asks for the code of an MFA device. It is called at most once for each role.
@@ -49,6 +51,9 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	settings, err := config.LoadDefaultConfig(ctx, append(common, config.WithCredentialsProvider(aws.AnonymousCredentials{}))...)
 	if err != nil {
 		return cfg, false, err
+	}
+	if settings.Region == "" && o.NeedsRegion {
+		settings.Region = regionOfDefaultProfile(ctx)
 	}
 	settings.Region = partition.Region(settings.Region)
 	common = append(common, config.WithRegion(settings.Region))
@@ -73,6 +78,17 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 		cfg.Credentials = assume(cfg, o.Role)
 	}
 	return cfg, l.needsCode, nil
+}
+
+// regionOfDefaultProfile returns "" if that profile has no region, or can't be read.
+func regionOfDefaultProfile(ctx context.Context) string {
+	cfg, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(config.DefaultSharedConfigProfile),
+		config.WithCredentialsProvider(aws.AnonymousCredentials{}))
+	if err != nil {
+		return ""
+	}
+
+	return cfg.Region
 }
 
 // assume returns the credentials of a role. A session lasts an hour, which is the limit for a role that another role assumes.

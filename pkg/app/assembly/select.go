@@ -12,6 +12,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
@@ -179,6 +180,15 @@ func (o SelectOptions) exclusions(asm *Assembly, patterns []string) (selecting [
 	return selecting, excluded, nil
 }
 
+var alternatives = lazy.Regexp(`@\(([^()]*)\)`)
+
+// withBraces rewrites @(A|B), which the CDK CLI accepts too, as {A,B}.
+func withBraces(pattern string) string {
+	return alternatives().ReplaceAllStringFunc(pattern, func(group string) string {
+		return "{" + strings.ReplaceAll(group[len("@("):len(group)-len(")")], "|", ",") + "}"
+	})
+}
+
 // match returns the stacks that match one pattern. It tries the pattern as a literal name first and then as a glob, so that users can
 // select a stack whose name contains a glob character.
 func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
@@ -202,7 +212,8 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 			return found, nil
 		}
 	}
-	if !doublestar.ValidatePattern(pattern) {
+	glob := withBraces(pattern)
+	if !doublestar.ValidatePattern(glob) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
 			Code:     "invalid_usage",
@@ -213,7 +224,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	}
 	for _, s := range asm.Stacks {
 		for _, name := range []string{s.Name, s.DisplayName, s.ID} {
-			if ok, _ := doublestar.Match(pattern, name); ok {
+			if ok, _ := doublestar.Match(glob, name); ok {
 				found = append(found, s)
 				break
 			}

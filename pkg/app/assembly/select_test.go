@@ -29,6 +29,7 @@ func TestSelect(t *testing.T) {
 		{"by path, exclusively", []string{"Prod/Web"}, SelectOptions{Exclusively: true}, "prod-web", ""},
 		{"by artifact id", []string{"assembly-Prod/NetA1"}, SelectOptions{Exclusively: true}, "Prod-Network", ""},
 		{"by glob on the path", []string{"Prod/*"}, SelectOptions{}, "Base Prod-Network prod-web", "Base"},
+		{"by alternatives", []string{"@(Base|Tools)"}, SelectOptions{}, "Base Tools", ""},
 		{"by glob on the name", []string{"*-web"}, SelectOptions{Exclusively: true}, "prod-web", ""},
 		{"by glob across levels", []string{"**"}, SelectOptions{}, "Base Prod-Network prod-web Tools", ""},
 		{"by several patterns, in order of deployment", []string{"Tools", "Base"}, SelectOptions{}, "Base Tools", ""},

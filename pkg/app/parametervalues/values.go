@@ -20,6 +20,8 @@ type Value struct {
 	From string
 	// Targets are the stacks that the value is meant for, if the caller has resolved the address in Stack itself.
 	Targets []*assembly.Stack
+	// Overrides is true if the value replaces one without this field. It must come first in the list of Assign.
+	Overrides bool
 }
 
 // Assign gives each parameter value in list to the stacks whose templates declare that parameter. It returns the values by stack ID
@@ -37,6 +39,7 @@ func Assign(list []Value, stacks []*assembly.Stack) (map[string]map[string]strin
 		declared[s.ID] = slices.Sorted(maps.Keys(t.Parameters))
 	}
 	out := map[string]map[string]string{}
+	overridden := map[[2]string]bool{}
 	var diags diag.Diagnostics
 	for _, g := range list {
 		chosen, problem := g.Among(stacks)
@@ -52,13 +55,18 @@ func Assign(list []Value, stacks []*assembly.Stack) (map[string]map[string]strin
 				continue
 			}
 			fits = true
+			at := [2]string{s.ID, g.Key}
+			if overridden[at] && !g.Overrides {
+				continue
+			}
+			overridden[at] = g.Overrides
 			if out[s.ID] == nil {
 				out[s.ID] = map[string]string{}
 			}
 			if _, twice := out[s.ID][g.Key]; twice {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Code: "duplicate_parameter", Stack: s.Name, Summary: "the parameter " + g.Key + " is given twice",
-					Next: "Give it once, in --parameters or in --parameters-file.",
+					Next: "Give it only once in " + g.From + ".",
 				})
 				continue
 			}

@@ -169,6 +169,9 @@ var assumptions = map[schemacache.Kind]string{
 // Explain adds to the error of a miss what the registry has said, or why it has said nothing. It is a value for diff.Input.Missed.
 func (s *Schemas) Explain(m schemacache.Miss, d diag.Diagnostic) diag.Diagnostic {
 	if _, embedded := schema.Lookup(m.Type); !embedded {
+		if s.lookups.Simulated && strings.HasPrefix(m.Type, "AWS::") {
+			d.Next += " If the type is new, " + saveSchema(m.Type) + ", or upgrade Slipway."
+		}
 		return d
 	}
 	read := s.reads[m.Type]
