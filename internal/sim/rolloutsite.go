@@ -40,6 +40,7 @@ type site struct {
 }
 
 func (site) MayWork(context.Context, *rollouts.Order, durable.Work) error { return nil }
+func (site) MayTest(context.Context, *rollouts.Order, bool) error         { return nil }
 func (site) MayReach(context.Context, *rollouts.Order, string) error      { return nil }
 func (site) Keep(context.Context, *rollouts.Order) error                  { return nil }
 func (site) Release(string) error                                         { return nil }

@@ -171,6 +171,20 @@ func (s Site) MayReach(ctx context.Context, o *spec.Order, origin string) error 
 	return grant.Origin(origin)
 }
 
+// MayTest implements durable.Site.
+func (s Site) MayTest(ctx context.Context, o *spec.Order, isProbe bool) error {
+	grant, err := s.grant(ctx, o)
+	if err != nil {
+		return err
+	}
+
+	if isProbe {
+		return grant.AnyOrigin()
+	}
+
+	return grant.AnyFunction()
+}
+
 // Function implements durable.Site.
 func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (durable.Function, error) {
 	if f.Program != "" {

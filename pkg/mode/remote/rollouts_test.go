@@ -219,6 +219,16 @@ func TestWhatThePolicyForbidsEndsARolloutBeforeItsFirstStep(t *testing.T) {
 	}
 }
 
+func TestATestOfAnOutputThatNoRuleAllowsIsRefusedBeforeTheDeploy(t *testing.T) {
+	for kind, why := range map[string]string{"smoke": "has functions", "probe": "has origins"} {
+		s := newStaging(t, toStaging, `{"type":"com.slipway.steps.`+kind+`","environment":"staging","service":"web","output":"Target"}`)
+		s.policy(`{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "accounts": ["*"]}]}`)
+		s.must(s.begin(ann))
+
+		s.advanceTo(why, 0)
+	}
+}
+
 func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 	for name, test := range map[string]struct {
 		deaths []string

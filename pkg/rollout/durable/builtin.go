@@ -46,6 +46,10 @@ func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 		err = asFailure(codes.NotAllowed, t.Site.MayReach(ctx, t.order, need.Origin))
 		t.noteDeniedCall(c.Inputs.Environment, err)
 	}
+	if err == nil && need.Work != nil && (c.Function == builtinSmoke || c.Function == builtinProbe) {
+		err = asFailure(codes.NotAllowed, t.Site.MayTest(ctx, t.order, c.Function == builtinProbe))
+		t.noteDeniedCall(c.Inputs.Environment, err)
+	}
 	for _, w := range need.Work {
 		if err == nil {
 			err = t.checkWorkAllowed(ctx, w)

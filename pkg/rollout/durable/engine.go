@@ -87,6 +87,9 @@ type Site interface {
 	Keep(ctx context.Context, o *spec.Order) error
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
 	MayReach(ctx context.Context, o *spec.Order, origin string) error
+	// MayTest returns an error if the rollout may reach no origin, for a probe, or else may call no function. It is for a test of an output,
+	// whose value is not known before the first step.
+	MayTest(ctx context.Context, o *spec.Order, isProbe bool) error
 	// Function returns a way to invoke f, a function that the user gave the rollout. It returns an error if the rollout may not call f.
 	Function(ctx context.Context, o *spec.Order, f spec.Function) (Function, error)
 	// Release frees the data that was stored for a rollout. It is called after the rollout has ended.

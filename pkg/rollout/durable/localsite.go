@@ -113,6 +113,9 @@ func (LocalSite) LossApprover(context.Context, *spec.Order, Work, []addrs.StackR
 // MayReach implements Site.
 func (LocalSite) MayReach(context.Context, *spec.Order, string) error { return nil }
 
+// MayTest implements Site.
+func (LocalSite) MayTest(context.Context, *spec.Order, bool) error { return nil }
+
 // Function implements Site.
 func (s LocalSite) Function(_ context.Context, o *spec.Order, f spec.Function) (Function, error) {
 	if f.Program != "" {

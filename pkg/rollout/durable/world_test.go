@@ -125,6 +125,8 @@ func (*world) LossApprover(context.Context, *spec.Order, Work, []addrs.StackRef)
 	return RolloutApprover, nil
 }
 
+func (*world) MayTest(context.Context, *spec.Order, bool) error { return nil }
+
 func (*world) MayReach(context.Context, *spec.Order, string) error { return nil }
 func (*world) Release(string) error                                { return nil }
 
