@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/local"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -136,6 +137,16 @@ func TestFromAFailedRunToItsCause(t *testing.T) {
 		fmt.Fprintf(&got, "%s %q\n\n", report.Status, report.Aftermath)
 	}
 	golden.Check(t, "testdata/causes.txt", got.String())
+}
+
+func TestARefusalThatNeedsConsentAdvisesNoPlainRepeat(t *testing.T) {
+	c := timeline.New("r")
+	c.Runs[0].Command = runlog.CommandDeploy
+	c.Runs[0].Diagnostics = diag.Diagnostics{{Severity: diag.Error, Code: codes.DataLoss, Stack: "Data", Next: "Pass --allow-change."}}
+
+	if got := (Reader{}).Diagnose(c).Causes[0].Commands; len(got) > 0 {
+		t.Errorf("the commands are %q, want none", got)
+	}
 }
 
 func TestFailuresComeBeforeOperationsThatAreBeingRetried(t *testing.T) {

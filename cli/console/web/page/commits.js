@@ -4,7 +4,8 @@ import { outside, shortCommit } from "./cells.js";
 import { html, joined } from "./parts.js";
 
 /** @param {{ commit?: string, subject?: string }} of */
-const revision = ({ commit, subject }) => commit && html`<code>${shortCommit(commit)}</code> <bdi>${subject}</bdi>${" "}`;
+export const revision = ({ commit, subject }) =>
+  commit && html`<code>${shortCommit(commit)}</code> <bdi>${subject}</bdi>${" "}`;
 
 /** @param {StepPlan} plan */
 export function commitsOf(plan) {

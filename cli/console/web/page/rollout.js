@@ -3,6 +3,7 @@
 import { ask, useWatch } from "./api.js";
 import { Approval } from "./approval.js";
 import { shortCommit } from "./cells.js";
+import { revision } from "./commits.js";
 import { textGrid } from "./grid.js";
 import { Action, badge, clock, freshness, html, joined, lastWord, mark, moment, Title, withCode } from "./parts.js";
 import { href } from "./place.js";
@@ -53,6 +54,7 @@ export function RolloutPage({ id }) {
       <${Title} text="rollout ${r.flow}" /><span role="status">${badge(r.standing)}</span><small>${joined(" · ", requesterOf({ owner: r.caller ?? "", requester: r.requester }), moment(r.startedAt), r.id)}</small>
       ${!r.finishedAt && html`<${Action} label="Cancel rollout" path="rollouts/${r.id}/cancel" question="Cancel this rollout? Nothing is rolled back." />`}
     </div>
+    ${r.commit && html`<p>Commit ${revision(r)}</p>`}
     ${r.version && r.version !== r.id && html`<p>This is a retry. It deploys version ${versionLink(r.version)} from the stage that failed.</p>`}
     ${r.failure && html`<section class="notice bad" aria-label="Failures"><h2>${withCode(r.failure.error)}</h2><small>Reason: ${reasonText(r.failure.reason)}</small></section>`}
     ${r.paused && html`<p class="notice warn" role="alert">The process of this rollout has ended, so nothing continues it or watches its alarms. To resume it, run <kbd>slipway runs watch ${r.id}</kbd></p>`}

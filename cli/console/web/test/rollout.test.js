@@ -160,6 +160,15 @@ test("a request that expires without an event can't be decided any more", async 
   });
 });
 
+test("a rollout's page names its commit", async () => {
+  const begun = log("40")([started[0], {}, { ...started[2], commit: "3f9c2ab77", subject: text }]);
+  await visit(browser, `${await plane.tell(begun)}&rollout=40`, async (page) => {
+    const line = await page.locator("p:has(bdi)").innerText();
+
+    assert.equal(line.trim(), `Commit 3f9c2ab ${text}`);
+  });
+});
+
 test("services run at once in several environments", async () => {
   const add = log("4");
   /** @param {string} what @param {string} environment @param {string} service @returns {[string, object]} */
