@@ -35,8 +35,9 @@ const (
 	usualSeeds = 12
 )
 
-// regressionSeeds have found a bug. They play other steps once the walk's choices change.
+// regressionSeeds have found a bug or a planted fault. They play other steps once the walk's choices change.
 var regressionSeeds = []uint64{
+	19,     // It deploys to a held stack without consent, which few walks do.
 	5102,   // A refused retry advised --allow-stale, although its bake would have tested a hotfix.
 	5110,   // Two rows had a stack of one name, and neither said where it is.
 	5161,   // A deploy that was cancelled before its first operation marked the stack as incomplete.
