@@ -59,6 +59,7 @@ func (b *Board) AddRuns(runs []runlog.Header, viewer string, now time.Time) {
 	hasNewer := map[addrs.StackRef]bool{}
 	for _, h := range runs {
 		a, matters := activityOf(h)
+		waits := a.Approval != nil
 		if IsRefusedToAnother(h, viewer) {
 			continue
 		}
@@ -67,9 +68,13 @@ func (b *Board) AddRuns(runs []runlog.Header, viewer string, now time.Time) {
 		if len(stacks) == 0 { // The next upload of this requester takes its place.
 			stacks = []addrs.StackRef{{Name: "/" + h.Audit.Principal}}
 		}
+		if h.Audit.Revert == nil && slices.ContainsFunc(stacks, func(stack addrs.StackRef) bool { return b.isFrozen(stack, cells[stack].cell) }) {
+			a.withhold("a freeze may hold it back") // Only the control plane knows whom a freeze exempts, and the run's page asks it.
+		}
+
 		isPlaced := slices.ContainsFunc(stacks, func(stack addrs.StackRef) bool { return cells[stack].cell != nil })
 		current := slices.DeleteFunc(slices.Clone(stacks), func(stack addrs.StackRef) bool {
-			return a.Approval == nil && (hasNewer[stack] || cells[stack].deployed.After(h.CreatedAt))
+			return !waits && (hasNewer[stack] || cells[stack].deployed.After(h.CreatedAt))
 		})
 		for _, stack := range append(stacks, addrs.StackRef{Name: "/" + h.Audit.Principal}) {
 			hasNewer[stack] = true
@@ -81,10 +86,17 @@ func (b *Board) AddRuns(runs []runlog.Header, viewer string, now time.Time) {
 			for _, stack := range current {
 				cells[stack].cell.add(a)
 			}
-		case concerns(h, viewer) && (a.Approval != nil || now.Sub(h.FinishedAt) < requestsShownFor):
+		case concerns(h, viewer) && (waits || now.Sub(h.FinishedAt) < requestsShownFor):
 			b.Requests = append(b.Requests, Request{Activity: a, About: subjectOf(h)})
 		}
 	}
+}
+
+// isFrozen reports whether the board shows a current freeze of a stack. cell is the stack's, or nil.
+func (b *Board) isFrozen(stack addrs.StackRef, cell *Cell) bool {
+	covers := func(f Freeze) bool { return f.Current && slices.Contains(f.Stacks, stack.Name) }
+
+	return cell != nil && cell.Frozen && slices.ContainsFunc(b.Freezes, covers)
 }
 
 // isPlainRequest reports whether a run is a deploy or an upload that no rollout has started. A preview is on no board.

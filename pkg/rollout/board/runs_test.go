@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
@@ -64,6 +65,31 @@ func TestTheBoardShowsTheRequestsThatWaitOrHaveNotSucceeded(t *testing.T) {
 		lines = append(lines, collections.Map(b.Requests, func(r Request) string { return r.About + " " + r.Text })...)
 		if got := strings.Join(lines, "; "); got != c.want {
 			t.Errorf("%s gives %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestTheBoardOffersNoApprovalOfAFrozenDeployButOfItsRevert(t *testing.T) {
+	web := addrs.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "Web"}
+
+	for _, isRevert := range []bool{false, true} {
+		h := runlog.Header{
+			RunID: "run", Root: "run", Command: runlog.CommandDeploy, Status: runlog.StatusOpen, Waiting: &runlog.Waiting{For: runlog.ForApproval},
+			Audit: &runlog.Audit{Stacks: []runlog.AuditedStack{{StackRef: web}}},
+		}
+		if isRevert {
+			h.Audit.Revert = &runlog.Revert{}
+		}
+
+		b := Board{
+			Tables:  []Table{{Apps: []App{{Cells: []Cell{{Frozen: true, Stacks: []CellStack{{web, time.Unix(100, 0)}}}}}}}},
+			Freezes: []Freeze{{Notice: freeze.Notice{Current: true}, Stacks: []string{"Web"}}},
+		}
+
+		b.AddRuns([]runlog.Header{h}, "", time.Unix(200, 0))
+
+		if a := b.Tables[0].Apps[0].Cells[0].Activity[0]; (a.Approval != nil) != isRevert {
+			t.Errorf("for a revert (%t), the line %q has the approval %v", isRevert, a.Text, a.Approval)
 		}
 	}
 }
