@@ -97,6 +97,26 @@ func (s *Store) Acquire(ctx context.Context, stack, region, owner, operation str
 	return nil, fmt.Errorf("locking stack %s in %s: the lock keeps appearing and vanishing: try again", stack, partition.Region(region))
 }
 
+// ReleaseIfHeld releases a lock if the given owner holds it. Unlike Attach, it believes at once that there is no lock, because a repeated
+// release is normal. A lock that stays is removed by the next run of its stack.
+func (s *Store) ReleaseIfHeld(ctx context.Context, stack, region, owner string) error {
+	held, err := s.ReadLock(ctx, stack, region)
+	switch {
+	case errors.Is(err, ErrNotFound):
+		return nil
+	case err != nil:
+		return err
+	case held.Unreadable || held.Owner != owner:
+		return nil
+	}
+
+	if err := s.holding(held).Release(ctx); !errors.Is(err, ErrLockLost) {
+		return err
+	}
+
+	return nil
+}
+
 // Attach returns a Lock for a lock file that the given owner already holds. One deploy is carried out by many short-lived processes, and
 // the later ones use Attach instead of Acquire. It returns ErrLockLost if the lock has another owner or does not exist.
 func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock, error) {

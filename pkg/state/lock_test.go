@@ -430,3 +430,20 @@ func TestOnlyTheAdvisedCommandHasTheAddressOfALockedStack(t *testing.T) {
 		t.Errorf("the message is %q", got)
 	}
 }
+
+func TestReleaseIfHeldRemovesOnlyTheOwnersLock(t *testing.T) {
+	for owner, stays := range map[string]bool{mine: false, theirs: true} {
+		s, _, _ := newStore(t)
+		acquire(t, s, owner)
+
+		for range 2 {
+			if err := s.ReleaseIfHeld(t.Context(), "App", "eu-west-1", mine); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		if _, err := s.ReadLock(t.Context(), "App", "eu-west-1"); IsNotFound(err) == stays {
+			t.Errorf("reading the lock of %s returns %v", owner, err)
+		}
+	}
+}

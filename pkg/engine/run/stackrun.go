@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/step"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
-	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -164,15 +163,5 @@ func (e stackRun) releaseAll(ctx context.Context, h runlog.Header) error {
 
 // release releases a lock if the run holds it.
 func (e stackRun) release(ctx context.Context, at addrs.StateAddress, h runlog.Header) error {
-	lock, err := e.states().Of(at).Attach(ctx, h.Owner)
-	if errors.Is(err, state.ErrLockLost) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if err := lock.Release(ctx); err != nil && !errors.Is(err, state.ErrLockLost) {
-		return err
-	}
-	return nil
+	return e.states().Of(at).ReleaseIfHeld(ctx, h.Owner)
 }

@@ -126,6 +126,11 @@ func (f Files) Attach(ctx context.Context, owner string) (*state.Lock, error) {
 	return f.store.Attach(ctx, f.Name, f.Region, owner)
 }
 
+// ReleaseIfHeld releases the stack's lock if the owner holds it.
+func (f Files) ReleaseIfHeld(ctx context.Context, owner string) error {
+	return f.store.ReleaseIfHeld(ctx, f.Name, f.Region, owner)
+}
+
 // ReadLock returns the lock, or state.ErrNotFound.
 func (f Files) ReadLock(ctx context.Context) (state.StandingLock, error) {
 	return f.store.ReadLock(ctx, f.Name, f.Region)

@@ -228,16 +228,7 @@ func releaseOrder(refs []addrs.StateAddress) (groups [][]addrs.StateAddress) {
 // releaseLocks releases those of some locks that the run holds.
 func (r Runner) releaseLocks(ctx context.Context, h runlog.Header, refs []addrs.StateAddress) error {
 	for _, group := range releaseOrder(refs) {
-		err := parallel.Each(group, func(ref addrs.StateAddress) error {
-			held, err := r.States.Of(ref).Attach(ctx, h.Owner)
-			if err == nil {
-				err = held.Release(ctx)
-			}
-			if errors.Is(err, state.ErrLockLost) {
-				return nil
-			}
-			return err
-		})
+		err := parallel.Each(group, func(ref addrs.StateAddress) error { return r.States.Of(ref).ReleaseIfHeld(ctx, h.Owner) })
 		if err != nil {
 			return err
 		}

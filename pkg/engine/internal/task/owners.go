@@ -3,7 +3,6 @@ package task
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -78,8 +77,8 @@ func (s *Session) unlockOwners(ctx context.Context) error {
 		return nil
 	}
 
-	_, err := s.Planner.States.Of(lock.Owners).Attach(ctx, s.header.Owner)
-	if errors.Is(err, state.ErrLockLost) {
+	held, err := s.Planner.States.Of(lock.Owners).ReadLock(ctx)
+	if state.IsNotFound(err) || err == nil && held.Owner != s.header.Owner {
 		return nil
 	}
 	if err != nil {
