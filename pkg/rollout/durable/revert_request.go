@@ -3,6 +3,7 @@ package durable
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -135,13 +136,32 @@ func (t *turn) requestOfReturn(ctx context.Context, w Work, runID string) (reque
 	w.Chosen = chosen
 	req, err := t.requestFromSite(ctx, w, runID)
 	if err != nil {
-		return req, err
+		return req, t.staleIfRemoved(ctx, stacks, err)
 	}
 
 	req.Audit.Rollout = t.order.ID
 	req.Audit.Revert = t.auditOfRevert(w)
 	req.OfRollout = request.OfRollout{Environment: w.Environment()}
 	return req, nil
+}
+
+// staleIfRemoved returns the failure of a stale revert in place of a refusal, if somebody has removed one of its stacks since the revert
+// was chosen. The stack's versions have then gone with it.
+func (t *turn) staleIfRemoved(ctx context.Context, stacks []versions.Observed, refusal error) error {
+	if _, isFailure := errors.AsType[*spec.Failure](refusal); !isFailure {
+		return refusal
+	}
+
+	for _, s := range stacks {
+		if len(s.History.Versions) > 0 {
+			continue
+		}
+		if _, err := t.freshness().check(ctx, s.Stack, nil); err != nil {
+			return err
+		}
+	}
+
+	return refusal
 }
 
 // convertVersions sets chosen.Converted. For a stack that returns to a version of release 0.12.0 or earlier, it builds the request of that
