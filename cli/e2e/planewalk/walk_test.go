@@ -43,6 +43,8 @@ var regressionSeeds = []uint64{
 	5161,   // A deploy that was cancelled before its first operation marked the stack as incomplete.
 	180208, // `rollout revert --to` refused the ID of a plain deploy.
 	7299,   // A stale rollout advised a retry while its revert was still open.
+
+	17600131, // An unchanged stack was called after the earlier version to which the others returned.
 }
 
 func TestMain(m *testing.M) {

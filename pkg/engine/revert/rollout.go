@@ -87,7 +87,7 @@ func (c *choice) decision(stacks []*History, automatic bool) Decision {
 			continue
 		}
 
-		source := c.sourceOf(h.Versions[at], stacks)
+		source := h.callAfter(at, c.sourceOf(h.Versions[at], stacks), stacks)
 		r := withSource(c.returnOf(h), source)
 		r.Automatic = automatic
 		if h.discardsHotfix(at) {
@@ -117,7 +117,7 @@ func (c *choice) decision(stacks []*History, automatic bool) Decision {
 			c.returns[h] = 0
 			r := c.returnOf(h)
 			if newest.Version != "" {
-				r = withSource(r, newest)
+				r = withSource(r, h.callAfter(0, newest, stacks))
 			} else { // A plain deploy may have left this stack out.
 				r = withSource(r, h.Versions[0].Source)
 			}
@@ -159,6 +159,21 @@ func (c *choice) sourceOf(v deployed.Version, stacks []*History) deployed.Source
 		return v.Source
 	}
 	return last
+}
+
+// callAfter returns a deploy if its app has given the stack the version at a position, and otherwise that version's own deploy. They
+// differ after a rollout that has succeeded for only some stacks, and after a revert of only some.
+func (h *History) callAfter(at int, deploy deployed.Source, stacks []*History) deployed.Source {
+	v := h.Versions[at]
+	then := h.Index(deploy.Supplier())
+	if end, found := endOf(stacks, deploy.Supplier()); found && then < 0 {
+		then = slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return !v.Time.After(end) })
+	}
+
+	if then >= 0 && (h.original(then) == h.original(at) || v.Available() && v.Content == h.Versions[then].Content) {
+		return deploy
+	}
+	return v.Source
 }
 
 func withSource(r request.Return, s deployed.Source) request.Return {
