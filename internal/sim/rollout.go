@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/asl"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -138,12 +139,22 @@ func (w *world) supervise(id string) {
 		if !w.local {
 			return e.Sweep(context.Background())
 		}
-		_, err := e.Resume(context.Background(), id, func() error { return nil })
+		_, err := e.Resume(context.Background(), id, func() error { return w.executionHost.recoverWithoutExecution(e.Runs) })
 		if err != nil && !errors.Is(err, errStore) {
 			w.executionHost.kill()
 		}
 		return err
 	})
+}
+
+// recoverWithoutExecution recovers the open runs whose execution has ended, as a command does before it resumes a rollout.
+func (pl *executionHost) recoverWithoutExecution(runs *run.Engine) error {
+	dead, err := runs.Dead(context.Background())
+	for _, h := range dead {
+		pl.recoverRun(h.RunID)
+	}
+
+	return err
 }
 
 // interruptRollout occasionally cancels the rollout or stops its execution.
