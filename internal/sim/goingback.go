@@ -89,7 +89,8 @@ func (in *incident) checkFailingIsReported(h runlog.Header) {
 	live := in.clouds[home].live
 	for _, key := range slices.Sorted(maps.Keys(live)) {
 		t := live[key]
-		isEarlier := deploymentOf(t.health.writtenBy) < deploymentOf(h.RunID)
+		// A slow deploy may get the lock only after a later one has ended.
+		isEarlier := deploymentOf(t.health.writtenBy) < deploymentOf(h.RunID) && !t.health.writtenAt.After(h.FinishedAt)
 		if t.health.crashing && isEarlier && in.isCurrent(t) {
 			in.violate(failingIsReported, "run %s succeeds, but the tasks of %s (%s) crash", h.RunID, t.id, t.owner)
 		}
