@@ -112,7 +112,7 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.mu.Unlock()
 	if steps := p.steps.Load(); steps != nil {
 		response := httptest.NewRecorder()
-		trip := steps.hold(r.Context(), func() { p.next.ServeHTTP(response, r.WithContext(context.WithoutCancel(r.Context()))) })
+		trip := steps.hold(r.Context(), func() { account.ServeHTTP(response, r.WithContext(context.WithoutCancel(r.Context()))) })
 		p.mu.Lock()
 		c.trip = trip
 		p.mu.Unlock()

@@ -180,12 +180,12 @@ func (t *team) renameParameter(context.Context) error {
 	return t.writeApp()
 }
 
-// refuse makes the account refuse an operation, or the requests whose path contains a text.
+// refuse makes the account refuse an operation.
 func (t *team) refuse(refused, code string) {
 	t.proxy.setAccount(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // The proxy has it in memory.
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		if _, operation := faultproxy.Name(r, body); operation == refused || strings.Contains(r.URL.Path, refused) {
+		if _, operation := faultproxy.Name(r, body); operation == refused {
 			faultproxy.Refuse(w, r, body, http.StatusBadRequest, code, "that is not allowed")
 			return
 		}
@@ -256,9 +256,9 @@ func (t *team) prepareSetup(context.Context) error {
 	return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "config"), []byte(profile), 0o600))
 }
 
-// installControlPlane also denies submissions, because doctor would wait for the stand-ins to check the other accounts.
+// installControlPlane also denies executions, because doctor would wait for the stand-ins to check the other accounts.
 func (t *team) installControlPlane(ctx context.Context) error {
-	t.refuse("/submissions/", "AccessDenied")
+	t.refuse("StartExecution", "AccessDeniedException")
 
 	return t.run(ctx, "bootstrap --assembly plane --execution-policy arn:aws:iam::aws:policy/AdministratorAccess --yes")
 }
