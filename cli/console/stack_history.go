@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/valuediff"
 	"github.com/slipway-cdk/slipway/pkg/report/timeline"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -107,7 +108,7 @@ func (w *watchedStack) followOuterDeploy(r *row, hasState bool) {
 	r.Last = new(w.headingOf(*deploy))
 }
 
-// searchTerms returns the words of each run's diff, without its values, for the runs in a stack's history. That reads all their events,
+// searchTerms returns the texts that each run's diff shows, for the runs in a stack's history. That reads all their events,
 // so the page asks only once somebody searches.
 func (s *Server) searchTerms(ctx context.Context, r *http.Request) (any, error) {
 	ref := stackOf(r)
@@ -150,7 +151,10 @@ func termsOf(ids []string, diffs []runDiff) map[string][]string {
 			words = append(words, c.Stack, c.Name, c.LogicalID, c.Type, c.Action, string(c.Effect))
 			words = append(words, c.Notes...)
 			words = append(words, laterNames[c.Name]...)
-			words = append(words, collections.Map(c.Properties, func(d difference) string { return d.Path })...)
+			for _, d := range c.Properties {
+				words = append(words, d.Path, d.Old, d.New)
+				words = append(words, collections.Map(d.Lines, func(l valuediff.Line) string { return l.Text })...)
+			}
 		}
 		terms[id] = collections.SortUnique(words)
 

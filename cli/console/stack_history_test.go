@@ -21,6 +21,18 @@ func TestASearchFindsAChangeByEachLaterNameOfItsResource(t *testing.T) {
 	}
 }
 
+func TestAChangeIsFoundByItsValues(t *testing.T) {
+	changed := change{Name: "Jobs", Properties: []difference{{Path: "DelaySeconds", Old: "30", New: "45"}}}
+
+	terms := termsOf([]string{"update"}, []runDiff{{Changes: []pastChange{{change: changed}}}})
+
+	for _, value := range []string{"30", "45"} {
+		if !slices.Contains(terms["update"], value) {
+			t.Errorf("the update is not found by %s, but only by %q", value, terms["update"])
+		}
+	}
+}
+
 func TestAFailedDeployIsRolledBackByALaterRollback(t *testing.T) {
 	run := func(id string, command runlog.Command, result runlog.Result) runlog.Header {
 		return runlog.Header{RunID: id, Root: id, Command: command, Result: result, Counts: runlog.Counts{Updated: 1}}

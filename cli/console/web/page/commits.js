@@ -4,8 +4,7 @@ import { outside, shortCommit } from "./cells.js";
 import { html, joined } from "./parts.js";
 
 /** @param {{ commit?: string, subject?: string }} of */
-export const revision = ({ commit, subject }) =>
-  commit && html`<code>${shortCommit(commit)}</code> <bdi>${subject}</bdi>${" "}`;
+export const revision = ({ commit, subject }) => commit && html`<code>${shortCommit(commit)}</code> <bdi>${subject}</bdi>${" "}`;
 
 /** @param {StepPlan} plan */
 export function commitsOf(plan) {

@@ -48,7 +48,7 @@ const runTable = (runs, none) =>
     ? html`<table aria-label="History">${headRow(heads)}<tbody>${runs.flatMap(rows)}</tbody></table>`
     : html`<p class="empty">${none}</p>`;
 
-/** A search also finds the resources and properties in the diffs, open or not. @param {{ runs: PastRun[], query: string }} props */
+/** A search also finds the resources, properties and values in the diffs, open or not. @param {{ runs: PastRun[], query: string }} props */
 function Matches({ runs, query }) {
   /** @type {ReturnType<typeof useQuery<Record<string, string[]>>>} */
   const terms = useQuery(`stack/terms?${query}`, runs.map((run) => run.standing).join());

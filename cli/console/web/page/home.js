@@ -74,7 +74,7 @@ export function Home() {
   const groupNames = stacks.flatMap((r) => r.group ?? []);
   const limited = known.value?.limited;
   const empty = limited ? "Your rules cover no deployed stack." : "No stack is deployed yet: slipway deploy creates one.";
-  const none = stacks.length ? "No stack matches." : empty;
+  const none = stacks.length ? `No stack matches.${q ? " To find a resource, search on the page of its stack." : ""}` : empty;
   const longest = stacks.reduce((most, r) => Math.max(most, r.name.length), 0);
   const list = () =>
     html`<table class="stacks" style=${{ "--longest-name": `${longest}` }} aria-label="Stacks" aria-busy=${partial}>${headRow(heads)}${groups(rows, all ? Infinity : shownAtFirst, partial)}</table>`;

@@ -29,6 +29,9 @@ const statusAfter = {
 };
 
 /** @type {Record<string, string>} */
+const statusAfterDecision = { approve: "succeeded", reject: "rejected" };
+
+/** @type {Record<string, string>} */
 const serviceStatusAfter = { "service started": "running", "service succeeded": "succeeded", "service failed": "failed" };
 
 /**
@@ -89,10 +92,10 @@ function stagesOf(rollout) {
     if (subject && what === "planned") environmentOf(stepOf(subject), e).plan = e.message;
     if (subject && statusAfter[what]) {
       // A cancellation ends the approval of a revert without a decision.
-      if (what === "revert failed" && current?.status === "waiting") current.status = "failed";
+      if (what === "revert failed" && current?.status === "waiting") current.status = e.standing?.toLowerCase() ?? "failed";
       current = stepOf(subject);
       current.status = e.standing?.toLowerCase() ?? statusAfter[what];
-      if (e.data.reply === "revert" && e.result) current.status = e.result === "approve" ? "succeeded" : "failed";
+      if (e.data.reply === "revert" && e.result) current.status = statusAfterDecision[e.result] ?? "failed";
       current.start ??= Date.parse(e.time);
       current.took = Date.parse(e.time) - current.start;
     }

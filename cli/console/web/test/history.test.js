@@ -268,6 +268,16 @@ test("at 400 pixels, no name is cut and no status or diff is off the screen", as
       if (tab === "History") await diffOf(page, 0);
       await fits(page, `stack-${tab.toLowerCase()}`);
     }
+
+    await page.getByRole("link", { name: "deploy", exact: true }).first().click();
+    for (const tab of ["Timeline", "Diff"]) {
+      await page.getByRole("tab", { name: tab }).click();
+      const grid = page.getByRole("grid", { name: tab });
+      await grid.getByRole("gridcell").first().waitFor();
+      await screenshot(page, `run-${tab.toLowerCase()}-400`);
+      assert.equal(await grid.evaluate((e) => e.scrollWidth - e.clientWidth), 0, `the ${tab} is wider than the screen`);
+      assert.ok(await grid.evaluate((e) => e.clientHeight > 200), `the ${tab} has too few rows`);
+    }
   });
 });
 

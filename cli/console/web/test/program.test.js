@@ -333,7 +333,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     assert.match(await stages(), /^revert\W+waiting/);
     await page.getByRole("button", { name: "Reject" }).click();
     await page.getByText(`staging was not reverted to version ${first}`).waitFor();
-    assert.match(await stages(), /^revert\W+failed/);
+    assert.match(await stages(), /^revert\W+rejected/);
     assert.doesNotMatch((await Promise.all(responses)).join(), /correct-horse/);
   });
 });

@@ -165,7 +165,7 @@ test("a rollout's page names its commit", async () => {
   await visit(browser, `${await plane.tell(begun)}&rollout=40`, async (page) => {
     const line = await page.locator("p:has(bdi)").innerText();
 
-    assert.equal(line.trim(), `Commit 3f9c2ab ${text}`);
+    assert.equal(line.trim(), `Commit 3f9c2ab7 ${text}`);
   });
 });
 
