@@ -274,7 +274,7 @@ func (w *revertWalk) revert() {
 	if r.Status == eventlog.Waiting {
 		asked = r.Approval.Reason
 		w.log = append(w.log, "it asks: "+asked)
-		asked = leavesTable.ReplaceAllString(asked, "")
+		asked = leavesTable.ReplaceAllString(strings.ReplaceAll(asked, " / nested ", "~"), "")
 		w.approve(r)
 	}
 	account, _, err := w.plane.Identity(w.Context())

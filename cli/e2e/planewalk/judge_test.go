@@ -288,9 +288,11 @@ func (w *walk) isOvertaken(o offer, refusal error) bool {
 	}
 
 	waiting := w.header(o.subject)
-	return slices.ContainsFunc(w.runs.ended(), func(id string) bool {
-		h := w.header(id)
-		return h.Kind == runlog.KindStack && h.FinishedAt.After(waiting.CreatedAt) && strings.Contains(refusal.Error(), "stack "+h.Stack.Name+" ")
+	all, err := w.runs.ListRuns(w.Context(), runlog.Filter{})
+	w.check(err)
+	return slices.ContainsFunc(all, func(h runlog.Header) bool {
+		isLater := h.FinishedAt.After(waiting.CreatedAt) || h.Status == runlog.StatusOpen && h.Root != waiting.RunID
+		return h.Kind == runlog.KindStack && isLater && strings.Contains(refusal.Error(), "stack "+h.Stack.Name+" ")
 	})
 }
 

@@ -250,6 +250,8 @@ func (w *walk) finish() {
 	w.needsApproval = false
 	w.thaw()
 	w.heal()
+	w.pause()
+	w.sweep() // The recovery of a dead deployment can take two sweeps.
 	for open := w.open(w.rollouts()); len(open) > 0; open = w.open(w.rollouts()) {
 		w.cancel(open[0].ID)
 		w.settle()
