@@ -26,7 +26,16 @@ import (
 // resource.
 func TestRandomWalksOfReverts(t *testing.T) {
 	const steps = 12
-	for _, seed := range walkSeeds(t) {
+
+	seeds := walkSeeds(t)
+	if *walkCount == 0 {
+		seeds = append(seeds,
+			191210, // The version needs a topic that is an orphan under another logical ID.
+			191247, // Only an earlier revert still has the version.
+		)
+	}
+
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			w := &revertWalk{walkWorld: newWalkWorld(t), rng: rand.New(rand.NewPCG(seed, 2)), app: map[int]revertResource{}, versions: map[string]revertVersion{}}
@@ -266,11 +275,39 @@ func (w *revertWalk) remembered() []string {
 // leavesTable matches the request to take a table out of use, which excuses no difference from the version.
 var leavesTable = regexp.MustCompile(`\S+ (leaves \S+ \S+, which is in use|stops using \S+ \S+,)`)
 
+// releaseAdvice matches the command that releases an orphan.
+var releaseAdvice = regexp.MustCompile("`slipway (state rm [^`]+)`")
+
+// beginRevert starts the revert to a version. If that is refused because of orphans, it follows the advice.
+func (w *revertWalk) beginRevert(id string) (r views.RolloutDocument) {
+	args := []string{"rollout", "revert", "prod", "--to", id, "--until-approval"}
+	before := maps.Clone(w.live)
+	code, stdout, stderr := w.run(append(args, "--json")...)
+	if code == command.ExitDone {
+		w.must(json.Unmarshal([]byte(stdout), &r))
+		return r
+	}
+
+	_, refusal, _ := strings.Cut(stderr, "Error:")
+	advised := releaseAdvice.FindAllStringSubmatch(refusal, -1)
+	if len(advised) == 0 {
+		w.broken("the revert has failed")
+	}
+	if !reflect.DeepEqual(before, w.live) {
+		w.broken("the refused revert has changed a resource")
+	}
+
+	for _, release := range advised {
+		w.succeed(append(strings.Fields(strings.ReplaceAll(release[1], "'", "")), "--yes")...)
+	}
+	return w.rollout(args...)
+}
+
 func (w *revertWalk) revert() {
 	ids := w.remembered()
 	id := ids[w.rng.IntN(len(ids))]
 	existed, asked := w.live, ""
-	r := w.rollout("rollout", "revert", "prod", "--to", id, "--until-approval")
+	r := w.beginRevert(id)
 	if r.Status == eventlog.Waiting {
 		asked = r.Approval.Reason
 		w.log = append(w.log, "it asks: "+asked)

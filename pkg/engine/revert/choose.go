@@ -255,6 +255,9 @@ func (c *choice) asOf(h *History, until time.Time) error {
 	if own := h.Index(c.to); own >= 0 && h.Versions[own].File == "" { // The times of converted versions are not exact.
 		at = own
 	}
+	if at < 0 { // An earlier revert may have brought back a version that has left the list since.
+		at = slices.IndexFunc(h.Versions, func(v deployed.Version) bool { return v.Revert != nil && v.Revert.To == c.to })
+	}
 
 	switch {
 	case h.Pruned != nil && h.Pruned.Time.Before(until), h.ETag == "" && h.Pruned == nil:

@@ -93,6 +93,19 @@ func cannotMoveBack(obstacles []string) error {
 		"Nothing was changed. Revert to a version in between first, or deploy the earlier commit after a refactor.")
 }
 
+func needsOrphans(match Match) error {
+	next := []any{"Nothing was changed. Run "}
+	for i, release := range match.Releases {
+		if i > 0 {
+			next = append(next, " and ")
+		}
+		next = append(next, release)
+	}
+
+	next = append(next, ", which deletes nothing. Then repeat the revert, which takes the released resources back.")
+	return refusal("move_refused", "the revert needs resources that are orphans at other addresses", strings.Join(match.Obstacles, "; "), next...)
+}
+
 // notes returns the warnings about what a revert leaves out.
 func (c *choice) notes() (warnings diag.Diagnostics) {
 	for _, id := range c.skipped {

@@ -69,6 +69,9 @@ func (s Store) Complete(ctx context.Context, req *request.Request, chosen *Chose
 	}
 
 	match := matchOf(stacks)
+	if len(match.Releases) > 0 && (chosen == nil || !chosen.automatic()) {
+		return needsOrphans(match)
+	}
 	if chosen == nil {
 		if err := c.check(match); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
@@ -87,11 +88,19 @@ type Match struct {
 	Moves []Move
 	// Obstacles describes the resources that can't be moved back.
 	Obstacles []string
+	// Releases has a command for each obstacle that is an orphan. After it, the revert can use that resource again.
+	Releases []diag.Command
 
 	// Wanted has the restore.ID of each resource of the earlier versions. Absent has those that no stack uses now, by canonical type.
 	Wanted map[Address]string
 	Absent map[string][]string
 	had    map[resourceKey]int
+}
+
+// orphanAt is a resource that a stack keeps as an orphan.
+type orphanAt struct {
+	Address
+	physicalID string
 }
 
 // resourceKey identifies a resource by its account, region and restore.ID.
@@ -109,7 +118,7 @@ func (m Match) Wants(stack addrs.StackRef, id string) bool { return m.had[keyOf(
 func MatchResources(stacks []Stack, left []Left) Match {
 	now := map[resourceKey][]Address{}
 	resources := map[Address]*state.Resource{}
-	orphans := map[resourceKey]Address{}
+	orphans := map[resourceKey]orphanAt{}
 	for _, s := range stacks {
 		for name, rec := range s.Family {
 			for logicalID, r := range rec.Resources {
@@ -119,7 +128,7 @@ func MatchResources(stacks []Stack, left []Left) Match {
 				now[key] = append(now[key], at)
 			}
 			for _, o := range rec.Orphans {
-				orphans[keyOf(s.StackRef, restore.ID(o.Resource))] = AddressIn(s.StackRef, name, o.LogicalID)
+				orphans[keyOf(s.StackRef, restore.ID(o.Resource))] = orphanAt{AddressIn(s.StackRef, name, o.LogicalID), o.Resource.PhysicalID}
 			}
 		}
 	}
@@ -142,8 +151,9 @@ func MatchResources(stacks []Stack, left []Left) Match {
 		}
 
 		switch orphan, isOrphan := orphans[key]; {
-		case len(found) == 0 && isOrphan && orphan != to:
+		case len(found) == 0 && isOrphan && orphan.Address != to:
 			m.Obstacles = append(m.Obstacles, fmt.Sprintf("%s has moved to %s, and was then retained there by a revert or a rollback", to, orphan))
+			m.Releases = append(m.Releases, addrs.RemoveCommand(orphan.StackRef, orphan.physicalID))
 		case len(found) == 0 && retained[key] != nil:
 			m.Specs[to.Outermost()].Retain(to.Name, to.LogicalID, retained[key])
 		case len(found) != 1 || m.had[key] != 1 || found[0] == to:

@@ -234,14 +234,18 @@ func (chosen *Chosen) among(stacks []*History) (*choice, error) {
 	return c, nil
 }
 
+// automatic reports whether a rollout reverts its own failed stage.
+func (chosen *Chosen) automatic() bool {
+	for _, r := range chosen.Stacks {
+		return r.Automatic
+	}
+	return false
+}
+
 // describe adds what the rollout has decided to a complete request. An environment must not stay broken for a resource that can't move
 // back, so that only needs an approval.
 func (chosen *Chosen) describe(req *request.Request, returning []*selected, match Match) {
-	automatic := false
-	for _, r := range chosen.Stacks {
-		automatic = r.Automatic
-	}
-
+	automatic := chosen.automatic()
 	for i, s := range req.Stacks {
 		if r, decided := chosen.Stacks[s.String()]; decided {
 			r.Inexact = slices.Concat(r.Inexact, s.Return.Inexact)
