@@ -141,6 +141,14 @@ func TestAnotherKeyOfPerformanceInsightsIsLeftToTheHandler(t *testing.T) {
 	runScript(t, req, provider.KindImmutable)
 }
 
+func TestALargerDiskIsLeftToTheHandler(t *testing.T) {
+	disk := func(size string) string {
+		return `{"BlockDeviceMappings": [{"DeviceName": "/dev/xvda", "Ebs": {"VolumeSize": ` + size + `}}]}`
+	}
+
+	runScript(t, updating("AWS::EC2::Instance", "i-1", disk("8"), disk("20")), provider.KindImmutable)
+}
+
 type plannedAs string
 
 const (

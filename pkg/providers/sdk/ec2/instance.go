@@ -29,7 +29,7 @@ var placedBy = strings.Fields("Affinity AvailabilityZone HostId HostResourceGrou
 // and target groups also need a running instance.
 func instance() sdk.Kind[*ec2.Client] {
 	return sdk.Kind[*ec2.Client]{
-		Type: "AWS::EC2::Instance", Identity: sdk.ByToken, NeedsMark: true,
+		Type: "AWS::EC2::Instance", Identity: sdk.ByToken, NeedsMark: true, CheckUpdate: checkDisks,
 		CreateOnly: slices.Concat(launchedWith, placedBy, []string{"PropagateTagsToVolumeOnCreation"}),
 		Unhandled: sdk.Because(map[string]string{
 			"newer than the provider": "AvailabilityZoneId",

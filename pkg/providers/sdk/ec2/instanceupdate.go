@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // started is the key under which the provider remembers, between polls, that this operation has restarted the instance (see Call.Note).
@@ -60,7 +61,16 @@ func instanceFacets() []sdk.Facet[*ec2.Client] {
 	}
 }
 
-// putDiskDeletion sends the DeleteOnTermination of each disk that states one. Any other change of a disk replaces the instance.
+// checkDisks passes any change of a disk but its DeleteOnTermination on to CloudFormation's handler, which asks for a replacement.
+func checkDisks(c *call) error {
+	edit := resourcetype.Edit{Type: c.Type, Before: c.Previous, After: c.Properties}
+	if edit.Outcome("BlockDeviceMappings").MayReplace() && !c.Undoing {
+		return sdk.HandOver("BlockDeviceMappings can't be changed in place")
+	}
+	return nil
+}
+
+// putDiskDeletion sends the DeleteOnTermination of each disk that states one.
 func putDiskDeletion(ctx context.Context, c *call) error {
 	in := ec2.ModifyInstanceAttributeInput{InstanceId: &c.PhysicalID}
 	for _, disk := range jsonvalue.Objects(c.Properties["BlockDeviceMappings"]) {
