@@ -18,6 +18,7 @@ import (
 	lambdatypes "github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 	sfntypes "github.com/aws/aws-sdk-go-v2/service/sfn/types"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
@@ -91,7 +92,8 @@ func (i Invoker) runExpress(ctx context.Context, t runcode.Target, name string) 
 	var out *sfn.StartSyncExecutionOutput
 
 	err := i.once(ctx, func(cfg aws.Config) (err error) {
-		out, err = sfn.NewFromConfig(cfg).StartSyncExecution(ctx, &sfn.StartSyncExecutionInput{StateMachineArn: &t.Name, Name: &name, Input: new(string(t.Input))})
+		client := sfn.NewFromConfig(cfg, keepConfiguredHost)
+		out, err = client.StartSyncExecution(ctx, &sfn.StartSyncExecutionInput{StateMachineArn: &t.Name, Name: &name, Input: new(string(t.Input))})
 		return err
 	})
 	if err != nil {
@@ -99,6 +101,18 @@ func (i Invoker) runExpress(ctx context.Context, t runcode.Target, name string) 
 	}
 
 	return resultOf(out.ExecutionArn, string(out.Status), out.Output, out.Error, out.Cause), nil
+}
+
+// keepConfiguredHost stops the SDK from putting "sync-" before the host of an endpoint that the user has configured.
+func keepConfiguredHost(o *sfn.Options) {
+	if o.BaseEndpoint == nil {
+		return
+	}
+
+	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
+		_, err := stack.Finalize.Remove("EndpointHostPrefix")
+		return err
+	})
 }
 
 var polls = backoff.Policy{First: 200 * time.Millisecond, Max: 3 * time.Second}
