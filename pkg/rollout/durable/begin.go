@@ -8,11 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/revert"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -73,55 +74,36 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	if err == nil {
 		err = e.Usable(ctx, o)
 	}
+	if err == nil && o.Version() == o.ID && len(o.Stacks) > 0 {
+		err = versions.StoreOf(e.Runs).PutParameters(ctx, o.ID, secrets)
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	start := o.Start
-	steps := []func() error{
-		func() error { return e.keep(ctx, o, secrets) },
-		func() (err error) {
-			start, err = e.startOf(ctx, o)
-			return err
-		},
+	baseline := o.Start.Baseline // A retry has one already.
+	var preparing errgroup.Group
+	if len(o.Stacks) > 0 {
+		preparing.Go(func() error { return e.Site.Keep(ctx, o) })
 	}
-	if err := parallel.Each(steps, func(step func() error) error { return step() }); err != nil {
+	if baseline == nil {
+		preparing.Go(func() (err error) {
+			baseline, err = e.baseline(ctx, o.Targets())
+			return err
+		})
+	}
+	if err := preparing.Wait(); err != nil {
 		return nil, err
 	}
 
-	o.Start = start
+	o.Start.Baseline = baseline
+	if o.Start.Sequence, err = e.takeRank(ctx, o); err != nil {
+		return nil, err
+	}
+	o.Start.Rank = cmp.Or(o.Start.Rank, o.Start.Sequence)
+
 	o.Hash = rollout.Hash(o.Program())
 	return write(ctx, e, orderKey(o.ID), o, "")
-}
-
-// keep stores the parameters and the cloud assembly of a new rollout.
-func (e *Engine) keep(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
-	if len(o.Stacks) == 0 {
-		return nil
-	}
-
-	if o.Version() == o.ID {
-		if err := versions.StoreOf(e.Runs).PutParameters(ctx, o.ID, secrets); err != nil {
-			return err
-		}
-	}
-
-	return e.Site.Keep(ctx, o)
-}
-
-// startOf returns o.Start with the baseline and the rank of a new rollout. A retry may have both already.
-func (e *Engine) startOf(ctx context.Context, o *spec.Order) (start spec.Start, err error) {
-	start = o.Start
-	if start.Baseline == nil {
-		if start.Baseline, err = e.baseline(ctx, o.Targets()); err != nil {
-			return start, err
-		}
-	}
-
-	start.Sequence, err = e.takeRank(ctx, o)
-	start.Rank = cmp.Or(start.Rank, start.Sequence)
-
-	return start, err
 }
 
 // prepareRetry fills in o, the definition of a retry, by copying from the failed rollout. The caller chooses only the URL that receives
