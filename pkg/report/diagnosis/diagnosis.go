@@ -210,7 +210,7 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 		switch {
 		case d.Code == codes.StackLocked && d.LogicalID == "":
 			c.Kind, c.Commands = "locked", []string{rd.retryCommand(h, diag.Arg{Flag: "--wait-for-lock", Value: "10m"})}
-		case slices.Contains([]string{codes.DataLoss, codes.RevertHeld}, d.Code) && !byRollout.MatchString(h.Owner):
+		case slices.Contains([]string{codes.DataLoss, codes.RevertHeld}, d.Code) && h.Command == runlog.CommandDeploy && !byRollout.MatchString(h.Owner):
 			c.Commands = []string{} // The same command would be refused again. The advice has the flag that gives consent.
 		case d.Code == codes.AssetStorageMissing:
 			c.Kind, c.Commands = kindAssetStorage, append(bootstrapIn(d.Advised), c.Commands...)
